@@ -47,8 +47,8 @@ every_frame: false
 excerpt_frames: 10
 # Write a quick preview of the whole video, without the phases. A later full run reuses its codes.
 draft: false
-# The codes miss some of the face's motion. If every frame is rendered, this many flow fields add it; 0 adds none.
-residual_motion: 192
+# The motion step: after the phases, one warp gives the frames the motion of the source. A recipe may set this.
+residual_motion: true
 # The frame id of the anchor. With null, it is a typical frame of each scene, or for recipe=paper the middle frame.
 anchor: null
 # The most rendered frames that share an anchor. With null, each scene has one anchor, as in the paper.

@@ -58,6 +58,7 @@ class Table:
     jobs: Callable[[Options], Iterable[Job]]
     format: Callable[[pd.DataFrame], str]  # the raw rows as Markdown
     command: str = ""  # what its jobs run, as a user would type it
+    in_manual: bool = True  # otherwise it is measured only on request, and printed
 
 
 def markdown(title: str, rows: Mapping[Any, Mapping[Any, Any]]) -> str:

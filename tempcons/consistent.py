@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -30,10 +31,11 @@ class Consistent:
     Attributes:
         codes: (T, ...) after phase 1.
         generator: a frozen float32 copy of the given module, after phase 2.
-        frames: (T, 3, H, W) in [-1, 1], rendered from these two.
-        metrics: those of the result, such as "e_warp" and "lpips", and each stage's, such as "direct/e_warp".
+        frames: (T, 3, H, W) in [-1, 1], rendered from these two. :attr:`moved_frames` adds the motion step.
+        metrics: those of the final video, such as "e_warp" and "lpips", and each stage's, such as "direct/e_warp".
             With a source, "source/e_warp" is its own error; one below that may have cost detail or motion.
         frame_ids: the id of each frame in its clip. A run may have edited only some reference frames.
+        flows: (T, 2, G, G) the warp of the motion step, in fractions of the width and height; None without that step.
 
     Example:
         >>> import tempcons
@@ -48,6 +50,18 @@ class Consistent:
     frame_ids: list[int] = field(default_factory=list)
     # The other stages for the report, or the folder that has their videos.
     _origin: Outcome | Path | None = field(default=None, compare=False)
+    flows: Tensor | None = None
+
+    @cached_property
+    def moved_frames(self) -> Tensor:
+        """The final video (T, 3, H, W) in [-1, 1]: ``frames`` after the motion step, or as they are without it."""
+        import torch
+
+        from tempcons.base.resample import warp_images
+
+        if self.flows is None:
+            return self.frames
+        return torch.cat(list(map(warp_images, self.frames.split(1), self.flows.split(1)))).clamp(-1, 1)
 
     def save(self, folder: str | Path) -> Path:
         """Write the folder of a run: videos, report, metrics, and the file that :func:`load` reads. Returns it.
@@ -78,7 +92,7 @@ class Consistent:
         if isinstance(self._origin, Path) and (video := self._origin / "side_by_side.mp4").is_file():
             return notebook_view(video, self.metrics)
         if self._origin is None or isinstance(self._origin, Path):
-            return notebook_view({"result": Frames(to_frames(self.frames))}, self.metrics)
+            return notebook_view({"result": Frames(to_frames(self.moved_frames))}, self.metrics)
         return notebook_view(videos_of(self._origin), self.metrics)
 
 
@@ -102,8 +116,8 @@ def make_consistent(
         codes: one for each frame, such as (T, L, D) or (T, C, h, w). The phases run on a GPU if the codes are on one,
             or with "trainer=default".
         settings: as on the command line: "recipe=paper", "phase=latent", "phase2.steps=200", "logger=csv".
-        source: (T, 3, H, W) in [-1, 1], the frames that were edited. They tell real change from flicker, and make
-            "domain=in" the default.
+        source: (T, 3, H, W) in [-1, 1], the frames that were edited. They tell real change from flicker, give the
+            result's ``moved_frames`` their motion, and make "domain=in" the default.
         sample_codes: maps a count n and a ``torch.Generator`` to typical codes (n, ...), which set the scale of phase
             1's steps and of L_r (Eq. 7). By default the generator's method of this name, or codes around the clip's.
 
@@ -128,7 +142,8 @@ def make_consistent(
         run_log.log_results(outcome.metrics, {})
     tuned, refined = unwrapped(outcome.last.generator), outcome.last.codes.to(codes.device)
     frames = render_images(tuned, refined, method.family.device)
-    return Consistent(refined, tuned, frames, outcome.metrics, outcome.direct.frame_ids.tolist(), outcome)
+    flows = None if (flows := outcome.flows) is None else flows.to(codes.device)
+    return Consistent(refined, tuned, frames, outcome.metrics, outcome.direct.frame_ids.tolist(), outcome, flows)
 
 
 @preserve_training_state()
@@ -156,7 +171,8 @@ def load(folder: str | Path, generator: nn.Module | str | Path | None = None, la
     stored = read_result(folder := Path(folder).expanduser(), generator, layer, device)
     codes = stored.codes.to(device)
     frames, origin = render_images(stored.generator, codes, codes.device), folder.resolve() if stored.metrics else None
-    return Consistent(codes, stored.generator, frames, dict(stored.metrics), list(stored.frame_ids), origin)
+    flows = None if stored.flows is None else stored.flows.to(device)
+    return Consistent(codes, stored.generator, frames, dict(stored.metrics), list(stored.frame_ids), origin, flows)
 
 
 @preserve_training_state()

@@ -88,5 +88,5 @@ def test_phase_2_alone_lowers_flicker(run):
 @pytest.mark.journey
 def test_phases_that_learn_nothing_lower_no_flicker(run):
     rates = "phase1.lr=1e-12", "phase2.lr=1e-12", "phase2.kernel_lr=1e-12"
-    scores = run("tempcons", *rates, "mapper_init=zero", "refit_motion=false", "phase1.steps=2", "phase2.steps=4")
+    scores = run("tempcons", *rates, "mapper_init=zero", "phase1.steps=2", "phase2.steps=4")
     assert scores.e_warp == pytest.approx(1, abs=0.05)

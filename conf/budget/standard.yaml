@@ -3,4 +3,4 @@ defaults: [quick, _self_]
 name: standard
 growth: 0.4
 out:
-  phase1: {steps: 6}  # few steps suffice, because phase 1 starts at residuals that were solved for the target
+  phase1: {steps: 6}  # few steps suffice, because phase 1 starts at the calm codes

@@ -17,7 +17,7 @@ released_code:
 tempcons:
   target_anchor: 2.5
   target_data: 0.1
-  mapper_init: solved
+  mapper_init: calm
   lambda_photo: 40.0
   phase1: {steps: "${budget.in.phase1.steps}", patch: "${budget.in.phase1.patch}"}
   phase2: {steps: "${budget.in.phase2.steps}", patch: "${budget.in.phase2.patch}", kernel_lr: 0.02, noise_lr: null}

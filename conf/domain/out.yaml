@@ -17,7 +17,11 @@ released_code:  # The released code can't run out-of-domain edits, but its scrip
 tempcons:
   target_anchor: 2.0
   target_data: 0.1
-  mapper_init: solved
+  mapper_init: calm
   lambda_photo: 120.0
   phase1: {steps: "${budget.out.phase1.steps}", patch: "${budget.out.phase1.patch}"}
-  phase2: {steps: "${budget.out.phase2.steps}", patch: "${budget.out.phase2.patch}", kernel_lr: 0.018, noise_lr: 0.015}
+  phase2:
+    steps: ${budget.out.phase2.steps}
+    patch: ${budget.out.phase2.patch}
+    kernel_lr: ${oc.select:family.recipes.tempcons.style_kernel_lr,0.012}  # with more, faint lines fade
+    noise_lr: 0.015

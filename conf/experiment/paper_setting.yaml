@@ -1,12 +1,11 @@
 # @package _global_
-# Both recipes on a direct edit like the paper's: each frame is inverted separately, and gets no residual motion.
+# Both recipes on a direct edit like the paper's, where each frame is inverted separately.
 #   python train.py -m experiment=paper_setting
 #   tempcons sweep table outputs/sweeps/paper_setting
 defaults:
   - override /inversion: encoder
   - override /edit: nada_sketch
 phase: both
-residual_motion: 0
 family:
   second_flow: {_target_: tempcons.networks.flow.FarnebackFlow}
 metrics:

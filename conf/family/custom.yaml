@@ -15,3 +15,4 @@ recipes:
     patch: 1.0  # a plain module can only render entire images, so a patch would save nothing
     target_solver: steady  # a mean would blur an edit that flickers strongly
     target_data: 0.0
+    style_kernel_lr: 0.018

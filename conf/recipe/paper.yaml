@@ -5,6 +5,7 @@
 # ${oc.select:family.calibration.NAME,VALUE} is the family's calibrated value if it has one, and else the paper's VALUE.
 recipe: paper
 every_frame: true         # render all frames, not only reference frames
+residual_motion: false    # the paper has no motion step
 alpha: ${oc.select:edit.recipes.paper.alpha,0.04}  # Sections 4.2, 4.3
 lambda_photo: ${oc.select:family.calibration.lambda_photo,1.0}
 lambda_eps: ${oc.select:family.calibration.lambda_eps,10.0}  # Section 3.3

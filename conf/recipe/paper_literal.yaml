@@ -6,7 +6,6 @@ defaults:
   - _self_
   - override /stitch: paper
 recipe: paper_literal
-residual_motion: 0
 anchor_window: null  # one anchor for each scene
 align:
   steady_s: 0.0  # the crop follows the landmarks

@@ -3,7 +3,7 @@
 # The values that depend on the domain are in conf/domain.
 recipe: released_code
 every_frame: true
-residual_motion: 0  # the released code has none, and its settings hardly improve frames that have it
+residual_motion: false
 alpha: ${oc.select:edit.recipes.released_code.alpha,0.04}
 lambda_photo: 1.0
 lambda_eps: 10.0

@@ -1,10 +1,11 @@
 # @package _global_
 # The default recipe (docs/method.md). It adds these to the paper's objective:
-# - a target video, which has steady colours and moves as the source does;
+# - calm codes, at which phase 1 starts, and a target video that each phase stays close to;
 # - pairs of neighbouring frames;
 # - a loss that keeps the detail;
 # - an MLP that reads the motion of the codes;
-# - the optimiser Muon for the generator's kernels.
+# - the optimiser Muon for the generator's kernels;
+# - the motion step after the phases.
 # The values that depend on the domain are in conf/domain.
 # ${oc.select:NAME,VALUE} is the value NAME from the edit's or the family's file. If that file has none, it is VALUE.
 recipe: tempcons
@@ -23,6 +24,7 @@ lambda_l1: 1.0
 lambda_target: 200.0
 lambda_sharp: 16.0  # repeating patterns don't count as detail; otherwise the generator would hatch the skin
 min_sharpness: 0.9  # relative to the direct edit; a phase that ends with less is partly undone
+# The next three settings apply only to a solved target; see mapper_init.
 target_solver: ${oc.select:family.recipes.tempcons.target_solver,registered_mean}  # or steady
 target_anchor: ${oc.select:edit.recipes.tempcons.target_anchor,${domain.tempcons.target_anchor}}
 target_data: ${oc.select:family.recipes.tempcons.target_data,${domain.tempcons.target_data}}
@@ -44,11 +46,12 @@ detach_masks: true
 # This MLP reads how a frame's code differs from the other codes. The paper's MLP (levels) reads the code itself.
 # Preconditioned gradient descent trains it instead of Adam, so phase1.lr has another scale than in the paper.
 mapper: motion
-# With "solved", phase 1 starts at the residuals that ridge regression finds for the target (solved_residuals.py).
-# The ridge grows with lambda_rf / alpha.
+# With "calm", phase 1 starts at codes that change little over time, with a tenth of phase1.lr, and each phase's target
+# is its own start. That needs neighbouring frames and their source. Otherwise, or with "solved", a target is solved, and
+# phase 1 starts at the residuals that ridge regression finds for it. The ridge grows with lambda_rf / alpha.
 mapper_init: ${domain.tempcons.mapper_init}
 thumbnails: ${budget.thumbnails}  # in-domain, phase 1 trains on the generator's low-resolution proxy
-refit_motion: true  # fit a style's residual motion again after phase 2
+residual_motion: true
 # With a patch below 1, a step renders only one square of both frames. The four corners take turns, and every third step
 # takes the eyes and the mouth.
 phase1:

@@ -49,7 +49,7 @@ DECODED_EDITS = "colorised_edit", "glasses_pti", "portrait_sde"
 FILTERS = "beard", "glasses", "smile", "lipstick", "hair", "older"
 PAINTED = "hat", "clothes", "restyled"
 TIMED_RUNS = {"default": [], "style": ["edit=nada_sketch", "phase=both"]}
-STAGES = {"inversion": ["rough_codes", "codes", "invert"], "phases": ["target", "phase1", "phase2"]}
+STAGES = {"inversion": ["rough_codes", "codes", "invert"], "phases": ["target", "phase1", "phase2", "motion"]}
 TOTALS = bench.UNTIL_VIDEO, bench.WHOLE, bench.PROCESSOR, bench.MEMORY, bench.DISK
 CSV = "scores.csv"
 
@@ -235,8 +235,8 @@ def timed_filter_jobs(options: Options) -> Iterator[Job]:
 
 KEYFRAMES = f"python -m {__package__}.keyframes FOLDER OUT"
 TABLES = (
-    Table("published", published_jobs, published_table, "tempcons compare SOURCE VIDEO..."),
-    Table("people", people_jobs, people_table, "python train.py clip.path=CLIP edit=EDIT"),
+    Table("published", published_jobs, published_table, "tempcons compare SOURCE VIDEO...", in_manual=False),
+    Table("people", people_jobs, people_table, "python train.py clip.path=CLIP edit=EDIT", in_manual=False),
     Table("keyframes", partial(keyframe_jobs, "hat", ["all", "hat:44:64"]), partial(as_measured, "clip"), KEYFRAMES),
     Table("restyled", partial(keyframe_jobs, "rainbow", []), partial(as_measured, "clip"), KEYFRAMES),
     Table("steady", steady_jobs, partial(as_measured, "clip, video"), f"python -m {__package__}.compare_deflicker"),

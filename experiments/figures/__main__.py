@@ -1,7 +1,7 @@
 """Measure the tables of docs/results.md at the checked-out commit, and write them there and into the README.
 
-    python -m experiments.figures CLIPS                      all tables; takes hours
-    python -m experiments.figures CLIPS table3 styles        only these
+    python -m experiments.figures CLIPS                      all tables of the manual; takes hours
+    python -m experiments.figures CLIPS edits table3         only these; one that the manual lacks is printed
     python -m experiments.figures CLIPS --missing            only the rows that no commit has measured
     python -m experiments.figures                            measure nothing; write the pages from the raw files
 
@@ -12,7 +12,7 @@ ends, so the same command resumes, also on another machine. Speed is measured la
 import argparse
 from pathlib import Path
 
-from experiments.figures.manual import PAGES, TABLES, format_blocks
+from experiments.figures.manual import PAGES, SHOWN, TABLES, format_blocks, format_table
 from experiments.figures.measure import Measurement
 from experiments.figures.pages import fill_pages
 from experiments.figures.raw import RAW, describe_machine, measured_commit
@@ -40,8 +40,10 @@ def main() -> None:
         commit, out = measured_commit(ROOT), arguments.out.absolute()
         options = Options(arguments.clips, out / "cache", REPEATS[arguments.scale], arguments.against)
         measurement = Measurement(options, RAW, out / commit, commit, describe_machine(), arguments.missing)
-        measurement.measure(TABLES[name] for name in arguments.tables or TABLES)
+        measurement.measure(TABLES[name] for name in arguments.tables or SHOWN)
     fill_pages(PAGES, format_blocks(RAW))
+    for name in (name for name in arguments.tables if name not in SHOWN):
+        print(format_table(RAW, name), end="\n\n")
     print("The tables are written. Check that the text next to them still holds.")
 
 

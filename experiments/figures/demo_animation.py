@@ -16,7 +16,8 @@ from tempcons.networks.weights import registry
 from tempcons.video.read import probe, read_pyav
 
 EDIT = "nada_sketch"  # as in make demo
-PHASES = {"frame by frame": "direct", "after the phases": "result"}  # captions of the videos in a run's report
+INVERSION = "inversion=encoder"  # each frame by itself, as in the paper; the default flickers too little to show here
+PHASES = {"frame by frame": "direct", "tempcons": "result"}  # captions of the videos in a run's report
 FRAMES = range(10, 34)  # he begins to smile
 COLUMNS = slice(140, 500)  # a square around the head
 TILE_PX, GAP_PX, CAPTION_PX, FRAME_MS = 240, 4, 24, 50
@@ -36,7 +37,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("arguments", nargs="+", help="the file to write, and settings as for train.py")
     [out], settings = split_settings(parser.parse_args().arguments)
-    settings += [f"clip.start={FRAMES.start}", f"clip.num_frames={len(FRAMES)}"]
+    settings = [INVERSION, *settings, f"clip.start={FRAMES.start}", f"clip.num_frames={len(FRAMES)}"]
     columns = [read_tiles(registry.require(["demo-clip"])["demo-clip"], FRAMES, "source")]
     manifest = json.loads(tempcons.edit("demo", EDIT, *settings).video.with_name("manifest.json").read_bytes())
     [folder] = (Path(step["path"]) for step in manifest["steps"] if step["step"] == "full_frames")

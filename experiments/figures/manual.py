@@ -1,4 +1,4 @@
-"""The tables of the manual, in the order in which they are measured."""
+"""All tables, in the order in which they are measured, and the blocks of those that the manual shows."""
 
 from pathlib import Path
 
@@ -10,13 +10,16 @@ from experiments.paper import tables as paper
 
 PAGES = ROOT / "README.md", ROOT / "docs" / "results.md"
 TABLES = {table.name: table for table in (*paper.TABLES, *benchmarks.TABLES)}
+SHOWN = [name for name, table in TABLES.items() if table.in_manual]
 
 
 def format_blocks(raw: Path) -> dict[str, str]:
     """Return the contents of the pages' blocks by name, given the folder of the raw files."""
-    rows = {name: read_rows(raw / f"{name}.csv") for name in TABLES}
-    blocks = {
-        name: f"Not measured: `make figures TABLES={name}`." if rows[name].empty else with_origin(table, rows[name])
-        for name, table in TABLES.items()
-    }
-    return blocks | {"headline": paper.headline(rows["table1"], rows["table2"])}
+    headline = paper.headline(*(read_rows(raw / f"{name}.csv") for name in ("paper_setting", "edits")))
+    return {name: format_table(raw, name) for name in SHOWN} | {"headline": headline}
+
+
+def format_table(raw: Path, name: str) -> str:
+    """Format a table with its origin, given the folder of the raw files."""
+    rows = read_rows(raw / f"{name}.csv")
+    return f"Not measured: `make figures TABLES={name}`." if rows.empty else with_origin(TABLES[name], rows)

@@ -1,7 +1,7 @@
 """The runs behind the tables of the method. All are on whole clips, and those of the paper's tables are sweeps."""
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from itertools import product
 from pathlib import Path
@@ -25,17 +25,27 @@ ONE_CLIP, ONE_EDIT = "ravdess_surprised", {"nada_sketch": "table1", "surprised":
 COMPARISONS = {"tempcons": OURS_ALONE, "paper": ("baselines=[]",), "dvp": ("~compare",)}
 RECIPES = "tempcons", "paper"
 SEEDS = range(3)
-RESULTS = {"latent": "phase1", "generator": "phase2", "both": "phase2"}  # the method that a phase ends with
+PHASES = "latent", "generator", "both"
+# The clip of each edit in the manual's main tables. The recipe was tuned on the first three.
+CASES = {
+    "nada_sketch": DEMO,
+    "nada_zombie": "ravdess_sad",
+    "eyeglasses": "elf_source",
+    "nada_pixar": "ravdess_surprised",
+    "surprised": "princess_source",
+}
+WITH_CONTROLS = "metrics=all", "metrics.controls=true", "family.second_flow={_target_:tempcons.FarnebackFlow}"
+SEPARATELY = "inversion=encoder", "phase=both"  # as in the paper, each frame is inverted by itself
 SKETCH = "edit=nada_sketch", "phase=both"  # the README's first command
-TRADE_OFF, GRID = "lambda_r_alpha", ("lambda_r=20,2000,20000", "alpha=0.01,0.12", "seed=0,1,2")
+TRADE_OFF, GRID = "lambda_r_alpha", ("inversion=encoder", "lambda_r=20,2000", "alpha=0.01,0.12", "seed=0,1,2")
 # The title and the settings of each change to our recipe.
 PARTS = {
     "all": ("the whole recipe",),
     "losses": ("without L_photo and L_eps", "lambda_photo=0", "lambda_eps=0"),
     "target": ("without the target", "lambda_target=0"),
     "phase1": ("without phase 1", "phase=generator"),
-    "refit": ("without the second fit of the motion", "refit_motion=false"),
-    "untrained": ("that second fit alone, without training", "phase=generator", "phase2.steps=0"),
+    "phase2": ("without phase 2", "phase=latent"),
+    "motion": ("without the motion step", "residual_motion=false"),
     "bfloat16": ("in bfloat16", "+callbacks.bfloat16._target_=experiments.paper.bfloat16.InBfloat16"),
 }
 STYLE_CLIPS = {
@@ -45,10 +55,9 @@ STYLE_CLIPS = {
     "nada_elf": "elf_source",
     "nada_disney_princess": "ravdess_surprised",
 }
-STYLE_METRICS = "e_warp", "e_warp_lai2018", "e_long", "lpips", "sharpness", "coarse_detail", "followed", "blinks"
 SWEEPS = "sweeps"  # the folder in output.root
-COLUMNS = "edit domain phase seed settings method e_warp e_warp_2 e_long lpips drift sharpness motion followed blinks"
-COLUMNS += " e_warp_lai2018 coarse_detail code_distance"
+COLUMNS = "edit domain phase seed settings method is_result e_warp e_warp_2 e_long lpips drift sharpness motion"
+COLUMNS += " followed blinks e_warp_lai2018 coarse_detail code_distance"
 
 
 def sweep_rows(clip: str, labels: Row, sweep: Path) -> Iterator[Row]:
@@ -88,16 +97,24 @@ def comparison_jobs(options: Options) -> Iterator[Job]:
 
 def ablation_jobs(options: Options) -> Iterator[Job]:
     """Table 3: each phase alone and both, under either recipe."""
-    for recipe, phase, edit in product(RECIPES, RESULTS, ONE_EDIT):
+    for recipe, phase, edit in product(RECIPES, PHASES, ONE_EDIT):
         settings = "experiment=table3", f"edit={edit}", f"recipe={recipe}", f"phase={phase}", "metrics.controls=false"
         yield sweep_job(options, f"{edit}-{recipe}-{phase}", ONE_CLIP, settings, recipe=recipe)
 
 
-def paper_setting_jobs(options: Options) -> Iterator[Job]:
-    """Either recipe on frames that were inverted separately."""
-    for recipe, seed in product(RECIPES, SEEDS):
-        settings = "experiment=paper_setting", f"recipe={recipe}", f"seed={seed}"
-        yield sweep_job(options, f"{recipe}-{seed}", ONE_CLIP, settings, recipe=recipe)
+def case_jobs(cases: Mapping[str, str], settings: Sequence[str], options: Options) -> Iterator[Job]:
+    """Each edit on its clip. A run that goes on to the delivered video adds that video's scores to two of its rows."""
+
+    def read(job: Job, folder: Path) -> Iterator[Row]:
+        [run] = (path.parent for path in folder.glob(f"{SWEEPS}/*/*/metrics.json"))
+        for row in job.read(folder):
+            video = "result" if row["is_result"] else row["method"]
+            scores = delivered_scores(run).get(video, {}) if row["phase"] == "full" else {}
+            yield row | {f"delivered_{name}": value for name, value in scores.items()}
+
+    for seed, (edit, clip) in product(range(options.repeats), cases.items()):
+        job = sweep_job(options, f"{edit}-{seed}", clip, [f"edit={edit}", *settings, f"seed={seed}"])
+        yield Job(job.name, job.commands, partial(read, job))
 
 
 def part_jobs(options: Options) -> Iterator[Job]:
@@ -116,21 +133,3 @@ def trade_off_jobs(options: Options) -> Iterator[Job]:
         return [*sweep.commands(folder), plot]
 
     yield Job(sweep.name, commands, sweep.read)
-
-
-def style_jobs(options: Options) -> Iterator[Job]:
-    """Each style's default run, up to the delivered video. All frames of the crops are measured."""
-
-    def commands(style: str, folder: Path) -> list[list[str]]:
-        return [options.run(STYLE_CLIPS[style], folder, f"edit={style}", "metrics=all")]
-
-    def read(style: str, folder: Path) -> Iterator[Row]:
-        document = json.loads((folder / "latest" / "metrics.json").read_text(encoding="utf-8"))
-        delivered = delivered_scores(folder / "latest")
-        for method, video in ("direct", "direct"), ("phase1", ""), ("phase2", "result"):
-            row = {"clip": STYLE_CLIPS[style], "frames": document["conditions"]["frames"], "edit": style}
-            row |= {"method": method} | {name: document[method][name] for name in STYLE_METRICS}
-            yield row | {f"delivered_{name}": value for name, value in delivered.get(video, {}).items()}
-
-    for style in STYLE_CLIPS:
-        yield Job(style, partial(commands, style), partial(read, style))

@@ -1,5 +1,8 @@
 """Formats the tables of the method, next to the paper's published figures."""
 
+import shlex
+from collections.abc import Mapping
+from dataclasses import replace
 from functools import partial
 from itertools import product
 
@@ -7,28 +10,31 @@ import pandas as pd
 
 from experiments.benchmarks.delivered import FLICKER, OTHERS, delivered_cells
 from experiments.paper import jobs
-from experiments.table import Row, Table, cell, markdown
+from experiments.table import Row, Table, markdown
+from tempcons.consistency.edited_video import MOVED
 from tempcons.errors import InputError
-from tempcons.run.baselines.control_names import SOURCE
+from tempcons.run.baselines.control_names import SOURCE, TRIVIAL, WARP
 from tempcons.run.sweep.tables import PAPER
 
 PUBLISHED = PAPER.set_index(["table", "row", "method"]).sort_index()
 METHODS = {
     "direct": "direct edit",
     SOURCE: "the source, without an edit",
+    WARP: "control: the warp alone",
     "smoothed_codes": "control: smoothed codes",
     "flow_warped_mean": "control: mean along the flow",
     "target_alone": "the target alone",
     "dvp": "Deep Video Prior",
     "recipe_paper": "`recipe=paper`",
-    "phase2": "**tempcons**",
+    "phase1": "after phase 1",
+    "phase2": "after phase 2",
+    MOVED: "**tempcons**",
 }
 # Every job of the comparison also measures our recipe and the controls. The table takes only these rows from it.
 SHOWN = {"tempcons": list(METHODS), "paper": ["recipe_paper"], "dvp": ["dvp"]}
 FLOWS = {"e_warp": "E_warp, DIS", "e_warp_2": "E_warp, Farneback"}
 ERRORS = FLOWS | {"e_warp_lai2018": "E_lai", "e_long": "E_long"}
 KEPT = {"followed": "followed", "sharpness": "sharpness", "coarse_detail": "coarse detail"}
-DOMAINS = {"1": "styles", "2": "edits of the codes"}
 
 
 def with_changes(rows: pd.DataFrame) -> pd.DataFrame:
@@ -93,7 +99,7 @@ def edits_table(number: str, rows: pd.DataFrame) -> str:
     cells = methods_of(rows)
     for method, title in ("ours", "published: the paper"), ("dvp", "published: Deep Video Prior"):
         cells[title] = dict(zip((FLOWS["e_warp"], "LPIPS"), published_change(number, "average", method), strict=True))
-    edits = {f"`{edit}`": method_cells(runs) for edit, runs in rows[rows.method == "phase2"].groupby("edit")}
+    edits = {f"`{edit}`": method_cells(runs) for edit, runs in rows[rows.is_result].groupby("edit")}
     return f"{markdown(f'{rows.job.nunique()} runs', cells)}\n\n{markdown('tempcons, by edit', edits)}"
 
 
@@ -110,28 +116,45 @@ def ablation_table(rows: pd.DataFrame) -> str:
     """Format Table 3. A recipe or phase that an edit still lacks gets dashes."""
     rows, cells = with_shared_start(rows), {}
     for (edit, domain), runs in rows.groupby(["edit", "domain"]):
-        for recipe, phase in product(jobs.RECIPES, jobs.RESULTS):
+        for recipe, phase in product(jobs.RECIPES, jobs.PHASES):
             published = " / ".join(published_change("3", str(domain), phase)) if recipe == "paper" else None
-            run = runs[(runs.recipe == recipe) & (runs.phase == phase) & (runs.method == jobs.RESULTS[phase])]
+            run = runs[(runs.recipe == recipe) & (runs.phase == phase) & runs.is_result]
             row = method_cells(run) if len(run) else {}
             cells[f"`{edit}`, `{recipe}`, `{phase}`"] = row | {"published E_warp / LPIPS": published}
     return markdown("edit, recipe, phase", cells)
 
 
-def paper_setting_table(rows: pd.DataFrame) -> str:
-    """Format both recipes and the controls. E_long is left out, because the recipes choose different anchors."""
-    rows = with_shared_start(rows.drop(columns="e_long"))
-    papers = rows.query("recipe == 'paper' and method == 'phase2'").assign(method="recipe_paper")
-    cells = methods_of(pd.concat([rows[rows.recipe == "tempcons"], papers]))
-    published = dict(zip((FLOWS["e_warp"], "LPIPS"), published_change("1", "average", "ours"), strict=True))
-    return markdown(f"seeds: {rows.seed.nunique()}", cells | {"published: the paper, all styles": published})
+def median_cells(runs: pd.DataFrame) -> Row:
+    """Format the medians of one method's runs."""
+    medians = runs.median(numeric_only=True).to_frame().T.assign(method=runs.method.iloc[0])
+    has_blinks = runs.method.iloc[0] != SOURCE
+    return method_cells(medians) | ({"blinks": spread(medians.blinks, 2)} if has_blinks else {})
+
+
+def cases_table(rows: pd.DataFrame) -> str:
+    """Format the median of each method, then the result of each edit, and then its delivered video if there is one."""
+    rows = with_changes(rows)
+    methods = {title: median_cells(runs) for name, title in METHODS.items() if len(runs := rows[rows.method == name])}
+    edits = {f"`{edit}`, `{clip}`": runs for (edit, clip), runs in rows.groupby(["edit", "clip"])}
+    tables = [
+        markdown(f"median of {rows.job.nunique()} runs", methods),
+        markdown("tempcons, by edit", {name: median_cells(runs[runs.is_result]) for name, runs in edits.items()}),
+    ]
+    if (rows.phase == "full").all():
+        scores = pd.DataFrame({name: rows[f"delivered_{name}"] for name in (*FLICKER, *OTHERS)})
+        videos = {
+            name: delivered_cells(*(scores.loc[runs.index[kind]] for kind in (runs.method == "direct", runs.is_result)))
+            for name, runs in edits.items()
+        }
+        tables.append(markdown("delivered video", videos))
+    return "\n\n".join(tables)
 
 
 def parts_table(rows: pd.DataFrame) -> str:
     """Format the direct edit, and the result of each change to our recipe."""
     rows = with_shared_start(rows)
     groups = {METHODS["direct"]: rows.query("method == 'direct' and part == 'all'")}
-    groups |= {title: rows[(rows.method == "phase2") & (rows.part == part)] for part, (title, *_) in jobs.PARTS.items()}
+    groups |= {title: rows[rows.is_result & (rows.part == part)] for part, (title, *_) in jobs.PARTS.items()}
     cells = {
         title: method_cells(runs) | {"blinks": spread(runs.blinks, 2)} for title, runs in groups.items() if len(runs)
     }
@@ -140,7 +163,7 @@ def parts_table(rows: pd.DataFrame) -> str:
 
 def trade_off_table(rows: pd.DataFrame) -> str:
     """Format a row for each setting of the sweep, over its seeds."""
-    results = with_shared_start(rows).query("method == 'phase2'")
+    results = with_shared_start(rows).query("is_result")
     cells = {
         f"`{settings}`": method_cells(runs) | {name: spread(runs[name], 3) for name in ("code_distance", "drift")}
         for settings, runs in results.groupby(results.settings.str.replace(r" ?seed=\d+", "", regex=True))
@@ -148,43 +171,16 @@ def trade_off_table(rows: pd.DataFrame) -> str:
     return markdown(f"seeds: {rows.seed.nunique()}", cells)
 
 
-def styles_table(rows: pd.DataFrame) -> str:
-    """Format each style's crops, from the direct edit through phase 1 to phase 2, and then its delivered video."""
-    rows, crops, videos = with_changes(rows), {}, {}
-    groups = {f"`{edit}`, `{clip}`": runs for (edit, clip), runs in rows.groupby(["edit", "clip"])}
-    for name, runs in (groups | {"median": rows}).items():
-        stages = runs.groupby("method").median(numeric_only=True)
-        crops[name] = {
-            "E_warp, phase 1": f"{100 * stages.e_warp_change['phase1']:+.0f} %",
-            "E_warp, both phases": f"{100 * stages.e_warp_change['phase2']:+.0f} %",
-            "E_lai, both phases": f"{100 * stages.e_warp_lai2018_change['phase2']:+.0f} %",
-            "LPIPS": f"{stages.lpips['phase2']:.3f}",
-            "sharpness": stages.sharpness["phase2"],
-            "coarse detail": stages.coarse_detail["phase2"],
-            **{key: " → ".join(map(cell, stages[key].dropna())) or "-" for key in ("followed", "blinks")},
-        }
-        scores = pd.DataFrame({name: runs[f"delivered_{name}"] for name in (*FLICKER, *OTHERS)})
-        videos[name] = delivered_cells(scores[runs.method == "direct"], scores[runs.method == "phase2"])
-    return f"{markdown('crops', crops)}\n\n{markdown('delivered video', videos)}"
-
-
-def headline(table1: pd.DataFrame, table2: pd.DataFrame) -> str:
-    """Format the README's summary of Tables 1 and 2."""
-    cells = dict[str, Row]()
-    for (number, domain), rows in zip(DOMAINS.items(), (table1, table2), strict=True):
-        if rows.empty:
-            continue
-        means = with_changes(rows).groupby("method").mean(numeric_only=True)
-        for method in "phase2", "smoothed_codes", "flow_warped_mean":
-            cells[f"{domain}, {METHODS[method]}"] = {
-                "E_warp": f"{100 * means.e_warp_change[method]:+.0f} %",
-                "E_lai": f"{100 * means.e_warp_lai2018_change[method]:+.0f} %",
-                "LPIPS": f"{means.lpips[method]:.3f}",
-                **{title: means[name][method] for name, title in KEPT.items()},
+def headline(paper_setting: pd.DataFrame, edits: pd.DataFrame) -> str:
+    """Format the README's summary: our result and the controls, for both inversions."""
+    cells, shown = dict[str, Row](), ("E_lai", "E_long", "followed", "sharpness", "blinks")
+    for inversion, rows in {"separately": paper_setting, "jointly": edits}.items():
+        for method in (MOVED, WARP, *TRIVIAL) if len(rows) else ():
+            row = median_cells(with_changes(rows)[rows.method == method])
+            cells[f"{inversion}, {METHODS[method]}"] = {"E_warp": row[FLOWS["e_warp"]]} | {
+                key: row[key] for key in shown
             }
-        change, distance = published_change(number, "average", "ours")
-        cells[f"{domain}, published in the paper"] = {"E_warp": change, "LPIPS": distance}
-    return markdown("kind of edit, method", cells)
+    return markdown("frames inverted, method", cells)
 
 
 def command(*settings: str) -> str:
@@ -192,8 +188,15 @@ def command(*settings: str) -> str:
     return f"python train.py -m {' '.join(settings)} clip.path=CLIP"
 
 
+def of_cases(name: str, cases: Mapping[str, str], *settings: str) -> Table:
+    """Return the table of some edits, each on its clip."""
+    return Table(
+        name, partial(jobs.case_jobs, cases, settings), cases_table, command("edit=EDIT", shlex.join(settings))
+    )
+
+
 OURS_ALONE = " ".join(f"'{setting}'" for setting in jobs.OURS_ALONE)
-TABLES = (
+ON_REQUEST = (
     *(
         Table(
             name,
@@ -205,8 +208,12 @@ TABLES = (
     ),
     Table("comparison", jobs.comparison_jobs, comparison_table, command("experiment=table1|table2 edit=EDIT")),
     Table("table3", jobs.ablation_jobs, ablation_table, command("experiment=table3 recipe=tempcons,paper")),
-    Table("paper_setting", jobs.paper_setting_jobs, paper_setting_table, command("experiment=paper_setting")),
-    Table("sweep", jobs.trade_off_jobs, trade_off_table, " ".join(["python train.py -m", *jobs.SKETCH, *jobs.GRID])),
     Table("parts", jobs.part_jobs, parts_table, " ".join(["python train.py -m", *jobs.SKETCH, "seed=0,1,2 SETTINGS"])),
-    Table("styles", jobs.style_jobs, styles_table, "python train.py edit=STYLE metrics=all clip.path=CLIP"),
+    of_cases("styles", jobs.STYLE_CLIPS, "metrics=all"),
+)
+TABLES = (
+    Table("sweep", jobs.trade_off_jobs, trade_off_table, " ".join(["python train.py -m", *jobs.SKETCH, *jobs.GRID])),
+    of_cases("edits", jobs.CASES, *jobs.WITH_CONTROLS),
+    of_cases("paper_setting", jobs.CASES, *jobs.SEPARATELY, *jobs.WITH_CONTROLS),
+    *(replace(table, in_manual=False) for table in ON_REQUEST),
 )

@@ -1,4 +1,4 @@
-"""The paper's method: (generator, codes) -> phase 1 -> phase 2 -> (generator, codes).
+"""The paper's method: (generator, codes) -> phase 1 -> phase 2 -> (generator, codes), and our motion step.
 
 It needs an edited video and a few frozen networks, and knows nothing of faces. :func:`tempcons.make_consistent` uses it
 directly, and a run adds a cache (:mod:`tempcons.run.cached_phases`).
@@ -8,7 +8,7 @@ import copy
 import logging
 import math
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 from tempfile import TemporaryDirectory, mkdtemp
@@ -17,7 +17,7 @@ import torch
 from pytorch_lightning.loggers import Logger
 from torch import Tensor, nn
 
-from tempcons.base.frames import Frames, Positions
+from tempcons.base.frames import Frames
 from tempcons.base.runtime.events import CurvePoint, emit
 from tempcons.consistency.curves import (
     CurveRecord,
@@ -26,17 +26,19 @@ from tempcons.consistency.curves import (
     validation_metrics,
     validation_point,
 )
-from tempcons.consistency.edited_video import EditedVideo, Rendering
+from tempcons.consistency.edited_video import MOVED, EditedVideo, Rendering
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.latent_phase import LatentMLPPhase, build_mapper
 from tempcons.consistency.mask_images import MaskImages
 from tempcons.consistency.measuring import Measurements
+from tempcons.consistency.motion import fit_motion, move_frames
 from tempcons.consistency.pairs import AnchorPairDataModule
 from tempcons.consistency.phase import ConsistencyPhase
 from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.consistency.sharpness_guard import GuardOutcome, last_sharp_state, report_blur
-from tempcons.consistency.solved_residuals import RIDGE_SCALE, solve_residuals
+from tempcons.consistency.solved_residuals import RIDGE_SCALE, calm_residuals, solve_residuals
+from tempcons.consistency.step_size import CodeUnit
 from tempcons.consistency.target import target_frames
 from tempcons.consistency.validation import MONITORED
 from tempcons.networks.phase_networks import PhaseNetworks
@@ -50,6 +52,8 @@ log = logging.getLogger(__name__)
 
 # With one of these Trainer arguments, the user has chosen when to validate.
 OWN_SCHEDULE = {"val_check_interval", "check_val_every_n_epoch"}
+# The factor of phase 1's learning rate if it starts at the calm codes. With more, its steps add flicker to them.
+CALM_RATE = 0.1
 
 
 @dataclass(kw_only=True)
@@ -69,10 +73,12 @@ class Phases:
     measured: list[int] | None = None  # the positions of the frames that the final table measures; None for all
     _last_points: dict[str, dict[str, float]] = field(default_factory=dict, init=False)  # where each curve ends
     _final_phase: str = field(default="phase2", init=False)
-    _refined: Tensor | None = field(default=None, init=False)  # the codes at which phase 1's curve ends
+    _refined: Rendering | None = field(default=None, init=False)  # the result at which phase 1's curve ends
 
     def run(self, phase: str = "both") -> dict[str, Rendering]:
         """Run phase 1 ("latent"), phase 2 ("generator"), neither ("direct") or both, and return their results by name.
+
+        If the recipe and the video allow it, the motion step follows the last phase.
 
         Raises:
             ConfigError: training diverged.
@@ -80,11 +86,29 @@ class Phases:
         results, codes = dict[str, Rendering](), self.video.codes
         self._final_phase = "phase1" if phase == "latent" else "phase2"
         if phase not in ("direct", "generator"):
-            results["phase1"] = self.refine_codes()
-            codes = self._refined = results["phase1"].codes
+            results["phase1"] = self._refined = self.refine_codes()
+            codes = self._refined.codes
         if phase not in ("direct", "latent"):
             results["phase2"] = self.tune_generator(codes)
+        if results and self.restores_motion:
+            results[MOVED] = self.restore_motion(results[self._final_phase])
+            self.extend_curve(self._final_phase, "after_refit", results[MOVED].frames)
         return results
+
+    @property
+    def restores_motion(self) -> bool:
+        """Whether :meth:`run` ends with the motion step."""
+        return self.recipe.residual_motion and self.video.can_follow_source
+
+    def restore_motion(self, rendering: Rendering) -> Rendering:
+        """The motion step: warp the frames of a phase until they move as the source does."""
+        frames, flows = self.moved(rendering.frames)
+        return replace(rendering, frames=frames, flows=flows)
+
+    def moved(self, frames: Frames, path: Path | None = None) -> tuple[Frames, Tensor]:
+        """Return any version of the video with the source's motion, in a file or in memory, and the warp's flows."""
+        flows = fit_motion(frames, self.video)
+        return move_frames(frames, flows, path, self.networks.device), flows
 
     def refine_codes(self) -> Rendering:
         """Phase 1: refine the direct edit's codes, so that the frames are consistent along their flow."""
@@ -121,22 +145,18 @@ class Phases:
         epochs, steps = self.trainer.arguments.get("max_epochs", settings.epochs), self.epoch_steps(settings)
         return f"{epochs} epoch{'s' * (epochs != 1)}" + ("" if steps is None else f", at most {steps} steps per epoch")
 
-    def sharp_codes(
-        self, module: LatentMLPPhase, path: Path | None = None, shown: Positions | None = None
-    ) -> tuple[Tensor, Frames, GuardOutcome]:
+    def sharp_codes(self, module: LatentMLPPhase, path: Path | None = None) -> tuple[Tensor, Frames, GuardOutcome]:
         """Return the refined codes after a fit, with as much of their residuals as ``min_sharpness`` allows.
 
         Args:
             path: the file for their frames; None keeps them in memory.
-            shown: the frames that are rendered; None for all.
         """
         video, refined = self.video, module.refine(self.video.codes)
-        shown = range(len(refined)) if shown is None else shown
 
         def render(share: float) -> Frames:
-            return render_frames(video.generator, video.codes.lerp(refined, share)[shown], path, self.networks.device)
+            return render_frames(video.generator, video.codes.lerp(refined, share), path, self.networks.device)
 
-        frames, outcome = last_sharp_state(render, video.frames.select(shown), self.recipe.min_sharpness)
+        frames, outcome = last_sharp_state(render, video.frames, self.recipe.min_sharpness)
         return video.codes.lerp(refined, outcome["share"]), frames, outcome
 
     def sharp_weights(
@@ -164,7 +184,7 @@ class Phases:
         """Validate a result that was changed after training, as one more step of the curve, with ``val/LABEL`` = 1.
 
         Args:
-            frames: all frames of the video, or only the ``measured`` ones. None repeats the last values.
+            frames: all frames of the video. None repeats the last values.
         """
         if phase not in self._last_points:
             return
@@ -191,27 +211,65 @@ class Phases:
         is_wanted = self.metrics_every or self.is_monitored or OWN_SCHEDULE & arguments.keys()
         return bool(arguments.get("limit_val_batches", is_wanted))
 
+    @property
+    def is_calm(self) -> bool:
+        """Whether phase 1 starts at the calm codes. They lack some motion, so the motion step must be possible."""
+        return self.recipe.mapper_init == "calm" and self.recipe.mapper != "levels" and self.video.can_follow_source
+
     @cached_property
     def target(self) -> Frames | None:
-        """The frames for the target loss; None if the recipe has none, as the paper's."""
-        return target_frames(self.video, self.recipe) if self.recipe.lambda_target else None
+        """The solved target; None if the recipe has none, as the paper's, or if calm codes take its place."""
+        return self.solve_target() if self.recipe.lambda_target and not self.is_calm else None
 
-    def solved_residuals(self) -> Tensor | None:
-        """Return phase 1's initial changes (T, ...) of the codes, or None if the recipe doesn't solve for them."""
+    def solve_target(self, path: Path | None = None) -> Frames:
+        """Solve the target into a file, or for None in memory."""
+        return target_frames(self.video, self.recipe, path)
+
+    def target_for(self, codes: Tensor | None) -> Frames | None:
+        """Return the frames of the target loss: for phase 2 on these codes (T, ...), or for phase 1 if they are None.
+
+        With calm codes, a phase's target is its own start. Shared weights could give each frame another only by blur.
+        """
+        if not (self.is_calm and self.recipe.lambda_target):
+            return self.target
+        if codes is None:
+            return self._calm_frames
+        known = (result.frames for result in (self.video, self._refined) if result and result.codes is codes)
+        return next(known, None) or self.render(codes)
+
+    @cached_property
+    def _calm_frames(self) -> Frames:
+        generator, codes, residuals = self.video.generator, self.video.codes, self.start_residuals
+        if residuals is None:
+            return self.video.frames
+        bounded = CodeUnit.of(generator, codes).bounded(generator.to_rows(residuals) / self.recipe.alpha)
+        return self.render(codes + self.recipe.alpha * generator.from_rows(bounded))
+
+    def render(self, codes: Tensor, path: Path | None = None) -> Frames:
+        """Render codes (T, ...) with the direct edit's generator, into a file or in memory."""
+        return render_frames(self.video.generator, codes, path, self.networks.device)
+
+    @cached_property
+    def start_residuals(self) -> Tensor | None:
+        """Phase 1's initial changes (T, ...) of the codes, before ``alpha`` bounds them; None for none."""
         recipe = self.recipe
-        if recipe.mapper_init != "solved" or recipe.mapper == "levels" or self.target is None or not recipe.alpha:
+        if recipe.mapper_init in ("zero", "random") or recipe.mapper == "levels" or not recipe.alpha:
             return None
+        if self.is_calm:
+            return calm_residuals(self.video)
         # L_rf penalises f(W), so a change alpha f(W) of the codes costs lambda_rf / alpha times its size (Eq. 2, 4).
         ridge = RIDGE_SCALE * recipe.lambda_rf / recipe.alpha
-        return solve_residuals(self.video, self.target, self.networks.flow_size, ridge)
+        return None if self.target is None else solve_residuals(self.video, self.target, self.networks.flow_size, ridge)
 
     def latent_phase(self, mapper: nn.Module | None = None) -> LatentMLPPhase:
         """Create the module of phase 1, with the recipe's MLP unless another is given."""
         video, recipe, networks = self.video, self.recipe.on_devices(self.trainer.device_count), self.networks
         torch.manual_seed(self.seed)  # the random state would depend on which earlier stages were cached
+        if self.is_calm and mapper is None:
+            recipe = replace(recipe, phase1=recipe.phase1.with_rates_times(CALM_RATE))
         use_proxy = recipe.thumbnails and video.domain == "in" and networks.flow_size <= Thumbnails.size
         proxy = networks.thumbnails(video.generator) if use_proxy else None
-        mapper = build_mapper(video, recipe, self.solved_residuals()) if mapper is None else mapper
+        mapper = build_mapper(video, recipe, self.start_residuals) if mapper is None else mapper
         module = LatentMLPPhase(video.generator, mapper, networks.perceptual, recipe, proxy)
         module.flow_masks = FlowMaskCallback(networks.flow, networks.flow_size, recipe)
         return module
@@ -227,18 +285,19 @@ class Phases:
         return module
 
     def pairs(self, codes: Tensor | None = None, validates: bool = True) -> AnchorPairDataModule:
-        """Create the data module for these codes (T, ...); None takes the direct edit's.
+        """Create the data module for a phase.
 
         Args:
+            codes: (T, ...) those of phase 2. None takes the direct edit's, for phase 1.
             validates: choose the validation pairs, for which the direct edit is measured once.
         """
-        codes, recipe = self.video.codes if codes is None else codes, self.recipe
+        recipe = self.recipe
         validation = self.measurements.validation if validates else None
         return AnchorPairDataModule(
             self.video,
-            codes,
+            self.video.codes if codes is None else codes,
             recipe.pairs,
-            self.target,
+            self.target_for(codes),
             pairs_per_step=recipe.pairs_per_step,
             seed=self.seed,
             workers=self.trainer.workers,
@@ -248,7 +307,7 @@ class Phases:
 
     def _known_start(self, codes: Tensor) -> dict[str, float] | None:
         """Return the validation metrics of a phase's input codes, or None if they must be measured."""
-        if codes is self._refined and (point := self._last_points.get("phase1")):
+        if self._refined and codes is self._refined.codes and (point := self._last_points.get("phase1")):
             return validation_metrics(point)
         # The curve starts at the direct edit, even if phase 1's MLP starts at solved residuals.
         return self.measurements.validation.start if self.validates and codes is self.video.codes else None
@@ -262,7 +321,8 @@ class Phases:
         Raises:
             KeyboardInterrupt: stopped by the user.
         """
-        name, settings, pairs = module.phase_name, module.settings, self.pairs(codes, self.validates)
+        name, settings = module.phase_name, module.settings
+        pairs = self.pairs(None if name == "phase1" else codes, self.validates)
         torch.manual_seed(self.seed)
         callbacks = [
             SaveByTime(folder / LAST_CHECKPOINT),

@@ -19,15 +19,18 @@ if TYPE_CHECKING:  # settings are checked before PyTorch is loaded
     from tempcons.networks.image_generator import ImageGenerator
 
 Domain = Literal["in", "out"]
+MOVED = "moved"  # the name of the motion step's result
+STAGES = ("direct", "phase1", "phase2", MOVED)  # the names of the renderings, in the order in which they are made
 
 
 @dataclass(frozen=True, kw_only=True)
 class Rendering:
-    """The result of the direct edit or of a phase: codes, a generator, and the frames rendered from them."""
+    """The result of the direct edit, a phase or the motion step: codes, a generator, and their frames."""
 
     codes: Tensor  # (T, ...); those of a StyleGAN are (T, L, D)
     generator: ImageGenerator
     frames: Frames  # T frames of side S
+    flows: Tensor | None = None  # (T, 2, G, G) by which the motion step has warped the frames; see :mod:`.motion`
     folder: Path = field(default=Path(), compare=False)  # in a run, the cached stage that made it
 
     @property
@@ -37,7 +40,8 @@ class Rendering:
 
     def select(self, positions: Positions) -> Self:
         """Return the codes and frames at these positions."""
-        return replace(self, codes=self.codes[positions], frames=self.frames.select(positions))
+        flows = None if self.flows is None else self.flows[positions]
+        return replace(self, codes=self.codes[positions], frames=self.frames.select(positions), flows=flows)
 
 
 @dataclass(frozen=True)
@@ -85,7 +89,12 @@ class EditedVideo(Rendering):
     scenes: tuple[range, ...]  # positions of each scene's frames
     masks: PartMasks | None = None  # mark the source's parts that open and close
     rarity: Tensor | None = None  # (T,) sampling weights above 0, high for a frame that few others resemble
-    displacement: Tensor | None = None  # (T, K) the subject's motion, as weights of the generator's flow fields
+    has_gaps: bool = False  # the frames are a selection, such as reference frames, and don't follow each other
+
+    @property
+    def can_follow_source(self) -> bool:
+        """Whether the motion step is possible. It needs neighbouring frames, and their source."""
+        return self.aligned is not None and not self.has_gaps and any(len(scene) > 1 for scene in self.scenes)
 
     @property
     def anchor(self) -> int:

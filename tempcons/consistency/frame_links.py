@@ -1,4 +1,4 @@
-"""How two frames of an edit correspond, and how that differs from their source."""
+"""How two frames of an edit correspond, and where their source says that a change is real."""
 
 from dataclasses import dataclass
 
@@ -14,6 +14,11 @@ ROUND_TRIP_PX = 2.5  # a flow with this forward-backward error, in each coordina
 ERROR_SIGMA_PX = 2.0  # both errors are averaged over this area
 
 
+def real_change(a: np.ndarray, b: np.ndarray, flow: np.ndarray | None = None) -> np.ndarray:
+    """Return the squared change (h, w) between two frames along their flow, which is 1 at ``REAL_CHANGE``."""
+    return energy((a - warp(b, fine_flow(a, b) if flow is None else flow, sharp=True)) / REAL_CHANGE)
+
+
 @dataclass(frozen=True)
 class SourcedFrame:
     """A frame (h, w, 3) of the edit, and the same frame of its source if there is one."""
@@ -27,7 +32,6 @@ class FrameLink:
     """Leads from a frame to another one. All arrays lie on the first frame's grid."""
 
     flow: np.ndarray  # (h, w, 2) the edit's own flow, along which its shapes are registered
-    wobble: np.ndarray  # (h, w, 2) that flow minus the source's
     trust: np.ndarray  # (h, w) from 0 to 1; low where the flow is wrong, or where the change is real
 
     @classmethod
@@ -36,14 +40,13 @@ class FrameLink:
         guess = coarse_flow(a.edit, b.edit)
         flow, round_trip = fine_flow(a.edit, b.edit, guess), chained(guess, coarse_flow(b.edit, a.edit))
         if a.source is None or b.source is None:
-            source_flow, change = flow, (a.edit - warp(b.edit, flow, sharp=True)) / FLICKER_TOLERANCE
+            change = real_change(a.edit, b.edit, flow) / FLICKER_TOLERANCE**2
         else:
-            source_flow = fine_flow(a.source, b.source)
-            change = a.source - warp(b.source, source_flow, sharp=True)
-        error = fast_blur(energy(change / REAL_CHANGE) + energy(round_trip / ROUND_TRIP_PX), ERROR_SIGMA_PX)
-        return cls(flow, flow - source_flow, np.exp(-error.clip(max=16)) * inside(flow))  # tiny numbers are slow
+            change = real_change(a.source, b.source)
+        error = fast_blur(change + energy(round_trip / ROUND_TRIP_PX), ERROR_SIGMA_PX)
+        return cls(flow, np.exp(-error.clip(max=16)) * inside(flow))  # tiny numbers are slow
 
     def reversed(self) -> "FrameLink":
         """Return the link from the other frame to the first."""
         back = inverted(self.flow)
-        return FrameLink(back, -warp(self.wobble, back), warp(self.trust, back) * inside(back))
+        return FrameLink(back, warp(self.trust, back) * inside(back))

@@ -72,9 +72,9 @@ class Measurements:
         return ValidationPairs(self.evaluator, self.direct, self.positions)
 
     def validate(self, frames: Frames) -> dict[str, float]:
-        """Return the validation metrics of a rendered video, given all of its frames or those of the table."""
+        """Return the validation metrics of a rendered video, given all of its frames."""
         pairs = self.validation
-        sample = frames.select(pairs.indices if len(frames) == len(self.positions) else pairs.positions)
+        sample = frames.select(pairs.positions)
         return pairs.estimate(self._measure(pairs.evaluator.to(self.device), sample, "validation"))
 
 

@@ -27,11 +27,11 @@ from tempcons.consistency.checks import (
     checked_source,
 )
 from tempcons.consistency.driver import Phases
-from tempcons.consistency.edited_video import EditedVideo, Rendering, anchor_windows
+from tempcons.consistency.edited_video import MOVED, EditedVideo, Rendering, anchor_windows
 from tempcons.consistency.mask_images import PairMasks, load_masks
 from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, with_reduction
 from tempcons.consistency.plausibility import warn_of_mistakes
-from tempcons.consistency.settings import PHASES, RECIPE, build_recipe
+from tempcons.consistency.settings import PHASES, RECIPE, build_recipe, warn_of_unsolved_target
 from tempcons.consistency.step_size import code_distance
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.device import pick_device
@@ -52,8 +52,8 @@ DEFAULTS = ("family=custom", "family.generator=null", "edit.file=null", "phase=b
 # Spatial codes have too many values for frames to share residuals. Each frame gets its own residual, and so needs its
 # own training steps. Pairs of neighbours give all frames the same number of steps.
 SPATIAL = {"mapper": "frames", "pairs": "neighbour", "phase1.steps": None, "phase1.epochs": 6}
-# They also need the pixels' error to the target (see TargetLoss), which must not outweigh the other losses.
-SPATIAL |= {"target_pixels": 16, "lambda_photo": 80}
+# They also need the pixels' error to a solved target (see TargetLoss), which must not outweigh the other losses.
+SPATIAL |= {"mapper_init": "solved", "target_pixels": 16, "lambda_photo": 80}
 # The settings of a run that the method reads, besides those of the recipe.
 READ = (
     *("phase", "seed", "anchor", "anchor_window", "budget", "domain", "flow", "trainer", "callbacks", "logger"),
@@ -67,7 +67,7 @@ class Outcome:
     """Everything that the phases made and measured, in memory."""
 
     direct: EditedVideo
-    phases: dict[str, Rendering]  # by name, in order
+    phases: dict[str, Rendering]  # the results of the phases and the motion step by name, in order
     measured: dict[str, VideoMetrics]  # the metrics of the direct edit and of each phase
     metrics: dict[str, float]  # the metrics of the last stage, and those of each stage as ``STAGE/METRIC``
     masks: dict[str, dict[int, PairMasks]]  # by phase and frame id
@@ -85,6 +85,12 @@ class Outcome:
     def last(self) -> Rendering:
         """The result."""
         return list(self.stages.values())[-1]
+
+    @property
+    def flows(self) -> Tensor | None:
+        """The flows (T, 2, G, G) of the motion step, for the user's own images and rounded as in a file; or None."""
+        last = self.last
+        return None if last.flows is None else last.generator.own_flows(last.flows).half().float()
 
 
 @dataclass(frozen=True)
@@ -114,8 +120,9 @@ class Method:
             logged = replace(self.phases, loggers=run_log.loggers, log_id=run_log.id)
             runner = wrap(replace(logged, trainer=trainer, records=Path(records)))
             phases = runner.run(phase)
-            masks = {name: load_masks(result.folder) for name, result in phases.items()}
-            epochs = {name: load_epochs(result.folder) for name, result in phases.items()}
+            folders = {name: result.folder for name, result in phases.items() if name != MOVED}
+            masks = {name: load_masks(folder) for name, folder in folders.items()}
+            epochs = {name: load_epochs(folder) for name, folder in folders.items()}
         measured, metrics = _measure(runner, {"direct": video, **phases})
         return Outcome(
             direct=video,
@@ -226,6 +233,8 @@ def build_method(
         metrics_every=every_epochs if loggers or trainer.callbacks else 0,  # nothing else reads the validations
         log_gradients=convert_value(bool, composed["metrics"]["gradients"], "metrics.gradients"),
     )
+    if phases.is_calm:
+        warn_of_unsolved_target(origin.overrides)
     return Method(phases, networks, composed["phase"], loggers, composed)
 
 

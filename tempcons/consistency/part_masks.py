@@ -41,3 +41,7 @@ class PartMasks(ABC):
     @abstractmethod
     def uncovered(self, frames: Sequence[int], size: int) -> Tensor:
         """Return (B, 1, S, S), which is 0 where something covers the subject. An edit must not follow its motion."""
+
+    @abstractmethod
+    def rigid(self, frames: Sequence[int], size: int) -> Tensor:
+        """Return (B, 1, S, S), which is 1 where an edit may add something that a warp must not bend."""

@@ -1,8 +1,8 @@
-"""The default solver of the target: each frame gets the mean colours and the mean shape of the frames around it.
+"""A solver of the target: each frame keeps its shape, and gets the mean colours of the frames around it.
 
-Colours are averaged along the edit's own flow, so shapes that wobble are registered and don't fade. The wobble against
-the source's flow is averaged separately, and then warped away. Both means are recursive, with one pass in each
-direction of time. Before that, each frame is mixed with its anchor, which removes slow drift.
+Colours are averaged along the edit's own flow, so shapes that wobble are registered and don't fade. The mean is
+recursive, with one pass in each direction of time. Before that, each frame is mixed with its anchor, which removes slow
+drift.
 
 Images and flows are arrays, as in :mod:`tempcons.base.arrays`. Memory doesn't grow with the number of frames.
 """
@@ -15,7 +15,7 @@ from itertools import combinations
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import fast_blur, resized, resized_flow, size_of, warp
+from tempcons.base.arrays import resized, size_of, warp
 from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.runtime.threads import in_threads
@@ -26,7 +26,6 @@ from tempcons.consistency.solver.pixels import finest_detail, weighted
 SOLVED_PX = 256  # larger frames are reduced to this longer side, and keep their own finer detail
 BLOCK, LOOK_AHEAD = 48, 40  # frames that are solved at once, and further ones at which the backward pass starts
 MAX_MEMORY = 0.93  # with more, the frames beyond LOOK_AHEAD would be missed
-SHAPE_SIGMA_PX = 4.0  # a less smooth warp bends straight lines
 # OpenCV's bicubic filter amplifies coarse detail and its bilinear filter damps it. Either would add up over the frames.
 BILINEAR_SHARE = 0.6
 PART_SPAN = 2  # a part may close too slowly to show between neighbours, so this many frames on either side count
@@ -37,20 +36,19 @@ class Mean:
     """The weighted mean of some frames, on the grid of one of them."""
 
     colours: np.ndarray  # (h, w, 3)
-    shape: np.ndarray  # (h, w, 2) the flow from the mean shape to this frame's shape
     weight: np.ndarray  # (h, w) how many frames it holds
 
     @classmethod
     def of(cls, frame: np.ndarray) -> "Mean":
         """Return the mean of a single frame (h, w, 3)."""
-        return cls(frame, np.zeros((*size_of(frame), 2), np.float32), np.ones(size_of(frame), np.float32))
+        return cls(frame, np.ones(size_of(frame), np.float32))
 
     def carried(self, link: FrameLink, factor: float) -> "Mean":
         """Move the mean to the frame at which a link starts, and multiply its weight by the trust and a factor."""
         soft, sharp = warp(self.colours, link.flow), warp(self.colours, link.flow, sharp=True)
         colours = cv2.addWeighted(soft, BILINEAR_SHARE, sharp, 1 - BILINEAR_SHARE, 0)
         weight = factor * link.trust * warp(self.weight, link.flow)
-        return Mean(colours, warp(self.shape, link.flow) - link.wobble, weight)
+        return Mean(colours, weight)
 
     def joined(self, other: "Mean | None") -> "Mean":
         """Return the mean of the frames of both."""
@@ -59,7 +57,7 @@ class Mean:
         weight = self.weight + other.weight
         share = other.weight / weight
         colours = self.colours + weighted(other.colours - self.colours, share)
-        return Mean(colours, self.shape + weighted(other.shape - self.shape, share), weight)
+        return Mean(colours, weight)
 
 
 @dataclass(frozen=True)
@@ -123,15 +121,12 @@ class RegisteredMean:
     def _link(self, position: int, other: int, nearby: Sequence[int] = ()) -> FrameLink:
         """Link two frames, except at parts that open or close between them, or between any two ``nearby`` frames."""
         link = FrameLink.between(self.frame(position), self.frame(other))
-        masks, frame_ids, side = self.edited.masks, self.edited.frame_ids, self.size[0]
-        if abs(frame_ids[position] - frame_ids[other]) > 1:  # over a longer time, an edit may move in its own way
-            link = replace(link, wobble=np.zeros_like(link.wobble))
+        masks, side = self.edited.masks, self.size[0]
         if masks is None:
             return link
         firsts, seconds = zip(*combinations(nearby or (position, other), 2), strict=True)
         unoccluded = masks.unoccluded(firsts, seconds, side).amin((0, 1)).numpy()
-        uncovered = masks.uncovered([position, other], side).amin((0, 1)).numpy()
-        return replace(link, wobble=weighted(link.wobble, uncovered), trust=link.trust * unoccluded)
+        return replace(link, trust=link.trust * unoccluded)
 
     def _read(self, position: int) -> SourcedFrame:
         def small(frames: Frames) -> np.ndarray:
@@ -141,7 +136,6 @@ class RegisteredMean:
         return SourcedFrame(small(self.edited.frames), None if source is None else small(source))
 
     def _corrected(self, frame: np.ndarray, mean: Mean) -> np.ndarray:
-        """Give a frame (H, W, 3) a mean's colours and shape. It keeps its finest detail, which no mean preserves."""
+        """Give a frame (H, W, 3) a mean's colours. It keeps its finest detail, which no mean preserves."""
         change, size = mean.colours - resized(frame, self.size), size_of(frame)
-        coloured = frame + resized(change - finest_detail(change), size)
-        return warp(coloured, resized_flow(fast_blur(mean.shape, SHAPE_SIGMA_PX), size), sharp=True)
+        return frame + resized(change - finest_detail(change), size)

@@ -1,4 +1,4 @@
-"""The file that stores a result: its codes, the weights that differ from the original generator's, and its metrics.
+"""The file that stores a result: its codes, the weights that differ from the original ones, its warp and metrics.
 
 It is a safetensors file, so reading it runs no code. docs/develop.md describes the format.
 """
@@ -29,7 +29,7 @@ from tempcons.networks.weights.load import load_generator
 from tempcons.networks.weights.settings import SIZES
 
 FORMAT = 1
-FIRST_FILE, HEADER_KEY, WEIGHTS = "result.safetensors", "tempcons", "weights."
+FIRST_FILE, HEADER_KEY, WEIGHTS, FLOWS = "result.safetensors", "tempcons", "weights.", "flows"
 LICENCE = "that of the generator that it was tuned from"
 # The size of an unchanged weight may differ by this fraction, because loading rounds differently on another machine.
 SIZE_TOLERANCE = 1e-3
@@ -45,7 +45,7 @@ class StoredResult:
     generator: nn.Module
     frame_ids: Sequence[int]
     metrics: Mapping[str, float] = field(default_factory=dict)
-    late_fields: int = 0  # see FaceGenerator
+    flows: Tensor | None = None  # (T, 2, G, G) of the motion step, for the generator's own images
 
 
 def write_results(
@@ -70,6 +70,7 @@ def write_results(
         codes = result.codes.detach().cpu()
         varies = (codes != codes[0]).any(0)
         tensors |= {"codes.first": codes[0].clone(), "codes.varies": varies, "codes.varying": codes[:, varies]}
+        tensors |= {} if result.flows is None else {FLOWS: result.flows.half()}
         if not isinstance(result.generator, FaceGenerator):
             tensors[RENDERING] = _sampled_pixels(result.generator, codes, device)
         header: dict[str, Any] = {
@@ -77,7 +78,7 @@ def write_results(
             "frame_ids": list(map(int, result.frame_ids)),
             "metrics": dict(result.metrics),
             "generator": base,
-            "late_fields": result.late_fields,
+            "late_fields": getattr(result.generator, "late_fields", 0),
             "unchanged": {name: float(f"{_size(after[name]):.6g}") for name in after if name not in changed},
             "licence": LICENCE,
         }
@@ -122,7 +123,8 @@ def read_result(
         finding = f"{path} was made with another generator: this one has the same weights, but renders other frames"
         remedy = "give it the same settings and noise as in the run, also in buffers that its state_dict leaves out"
         raise InputError("load", finding, remedy)
-    return StoredResult(header["name"], codes, tuned, header["frame_ids"], header["metrics"], header["late_fields"])
+    flows = tensors[FLOWS].float() if FLOWS in tensors else None
+    return StoredResult(header["name"], codes, tuned, header["frame_ids"], header["metrics"], flows)
 
 
 def _sampled_pixels(generator: nn.Module, codes: Tensor, device: torch.device) -> Tensor:

@@ -1,13 +1,17 @@
 """Settings of the two phases. This module can be imported without Lightning."""
 
+import logging
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
 from tempcons.base.settings.components import TARGET, Component
-from tempcons.base.settings.old_names import CHOICES
+from tempcons.base.settings.old_names import CHOICES, COUNTS
 from tempcons.base.settings.typed import build_dataclass, convert_value, settings_of
 from tempcons.errors import ConfigError, check_number
 from tempcons.networks.training.settings import WARM_UP_FRACTION, Schedule
+
+log = logging.getLogger(__name__)
 
 PHASE_NAMES = ("phase1", "phase2")
 OWN_TERMS = ("photo", "eps", "rf", "r", "m", "target", "sharp")  # names of the bundled losses in logs
@@ -86,7 +90,7 @@ class Recipe:
     fixed_anchor: bool = False
     typical_anchor: bool = False  # a run's anchor is a typical, sharp frame; otherwise the middle one
     rare_frames: bool = False  # every third step prefers the frames that few others resemble
-    refit_motion: bool = False  # after phase 2, a run fits a style's residual motion again
+    residual_motion: bool = False  # a last warp gives the result the motion of its source; see :mod:`.motion`
     pairs_per_step: int  # batch size in frame pairs, per device
     regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number
     # each step of phase 2 pulls the weights back towards the original ones, by this times lambda_r
@@ -99,9 +103,10 @@ class Recipe:
     mask_eps: bool = True  # L_eps is weighted by M^vis, as in the released code; otherwise it covers all pixels
     mask_parts: bool = True  # eyes and mouth count as occluded while they open or close; not in the paper
     detach_masks: bool  # stop gradients at the masks; otherwise masking out pixels also lowers the loss
-    # Where phase 1 starts: at the direct edit ("zero"), near it ("random"), or at :mod:`.solved_residuals` ("solved").
-    # "solved" acts like "zero" if the recipe has no target, or if the mapper is "levels".
-    mapper_init: Literal["zero", "random", "solved"]
+    # Where phase 1 starts: at the direct edit ("zero"), near it ("random"), or at :mod:`.solved_residuals`, which bring
+    # it close to a solved target ("solved") or make it change little ("calm"). "calm" acts like "solved" if no motion
+    # step is possible. Both act like "zero" with the mapper "levels", and "solved" also does without a target.
+    mapper_init: Literal["zero", "random", "solved", "calm"]
     # What gives the residuals: the paper's MLP on the codes, an MLP on their principal components, or a table.
     mapper: Literal["levels", "motion", "frames"] = "levels"
     thumbnails: bool = False  # train phase 1 on the generator's low-resolution proxy, if it has one
@@ -153,4 +158,15 @@ def build_recipe(values: dict[str, Any]) -> Recipe:
     """Build a recipe from a run's settings, ignoring those that don't belong to it."""
     if successor := CHOICES["target_solver"].get(str(values.get("target_solver"))):  # an old name in a user's file
         values = values | {"target_solver": successor}
+    for name in COUNTS:
+        if type(count := values.get(name)) is int:
+            check_number(name, count, 0)
+            values = values | {name: count > 0}
     return build_dataclass(Recipe, {name: values[name] for name in RECIPE if name in values}, "")
+
+
+def warn_of_unsolved_target(overrides: Sequence[str]) -> None:
+    """Warn of the settings of a solved target on the command line of a run with calm codes, which solves none."""
+    for name in (override.lstrip("+").partition("=")[0] for override in overrides):
+        if name in ("target_solver", "target_anchor", "target_data"):
+            log.warning("%s has no effect: calm codes need no solved target; set mapper_init=solved", name)

@@ -56,13 +56,5 @@ def report_blur(phase: str, outcome: GuardOutcome, minimum: float) -> None:
         log.warning("%s, so blur explains a part of its lower E_warp", finding)
 
 
-def report_later_blur(step: str, frames: Frames, direct: Frames, minimum: float) -> None:
-    """Warn if ``frames`` are less sharp than the minimum after a step that comes later than the guard."""
-    reference, kept = _total_sharpness(direct), _total_sharpness(frames)
-    if kept < minimum * reference:
-        finding = f"after {step}, the sharpness is {kept / reference:.3f} of the direct edit's"
-        log.warning("%s, which is below min_sharpness=%g; raise that setting to keep more detail", finding, minimum)
-
-
 def _total_sharpness(frames: Frames) -> float:
     return sum(sharpness(frames.images([index])).item() for index in range(len(frames)))

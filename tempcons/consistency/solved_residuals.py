@@ -1,55 +1,88 @@
-"""Solves for residuals that bring all frames close to the target, without running the generator. Not in the paper.
+"""Solves for the residuals at which phase 1 starts, without running the generator. Not in the paper.
 
-The direct edit's frames are samples of how the image depends on the code. A frame's correction is the
-target minus the direct edit. Ridge regression expresses that correction as a weighted sum, or mix, of the direct edit's
-frames. The same mix of their codes is the frame's residual.
+The direct edit's frames are samples of how the image depends on the code. So we look for a weighted sum, or mix, of
+these frames that gives the wanted change of a frame. The same mix of their codes is that frame's residual.
 """
 
+from collections.abc import Callable
+from itertools import pairwise
+
+import numpy as np
+import scipy.linalg
 import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from tempcons.base.arrays import fast_blur, resized
 from tempcons.base.frames import Frames
+from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.warp import downscale
 from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.part_masks import PartMasks
+from tempcons.consistency.frame_links import real_change
+
+# For the calm codes, these weigh the squared change between neighbouring frames and the distance to the mean frame,
+# relative to the distance to the direct edit.
+CALM, TO_MEAN = 30.0, 0.3
+CALM_PART_WEIGHT = 300.0  # at parts that open and close, only the distance to the direct edit counts, by this much
+CALM_RIDGE = 0.01  # of a frame's variance; a mix with large weights leaves the range in which the image is linear
+CALM_PX = 128
+PART_SIGMA_PX = 2.0  # without masks, the places where the source changes are widened by this blur
 
 # The weight of the squared errors at parts that open and close. With less, a mix would average their motion away.
 PART_WEIGHT = 8.0
 RIDGE_SCALE = 0.12  # the ridge is this times lambda_rf / alpha
 MIN_RIDGE = 0.02  # with less, a mix moves a code so far that the image no longer depends linearly on it
-# A mix of frames also averages the subject's position, which would damp its motion. The generator has a warp that can
-# move the subject back, and this number multiplies the displacement that is given to that warp. It is below 1 because
-# the warp's own weights already hold a part of the motion, so the whole displacement would overshoot.
-RESTORED = 0.35
+
+
+def calm_residuals(edited: EditedVideo) -> Tensor:
+    """Return residuals (T, ...) with which the frames change little over time, except at parts that open and close.
+
+    This also damps the motion, which the motion step restores.
+    """
+
+    def mix_of(frames: range) -> Tensor:
+        samples = downscale_video(edited.frames, frames, CALM_PX)
+        find_parts = _changing_in_source if edited.masks is None else _mean_parts
+        parts, eye = find_parts(edited, frames, samples.shape[-1]), torch.eye(len(frames), dtype=torch.float64)
+        samples -= samples.mean(0)
+        outside, inside = (_gram(samples * weights.sqrt()) for weights in (1 - parts, parts))
+        keep = outside + CALM_PART_WEIGHT * inside + CALM_RIDGE * outside.diag().mean().clamp_min(1e-3) * eye
+        # The mix M minimises tr((M - I) keep (M - I)^T) + tr(M^T cost M outside). With these two bases, every entry
+        # of M can be solved by itself.
+        costs, modes = torch.linalg.eigh(CALM * eye.diff(dim=0).T @ eye.diff(dim=0) + TO_MEAN * eye)
+        visible, patterns = map(torch.from_numpy, scipy.linalg.eigh(outside.numpy(), keep.numpy()))
+        return modes @ (modes.T @ keep @ patterns / (1 + costs[:, None] * visible)) @ patterns.T - eye
+
+    return _mixed_residuals(edited, mix_of)
 
 
 def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float) -> Tensor:
-    """Return residuals (T, ...) for the codes of the direct edit. Overlapping windows are cross-faded.
+    """Return the residuals (T, ...) that bring the frames closest to a target, by ridge regression.
 
     Args:
         size: px at which the frames are compared.
         ridge: the penalty on a mix's squared weights. Its unit is the mean squared difference of neighbouring frames.
     """
-    residuals = torch.zeros_like(edited.codes)
-    for window in edited.windows:
-        if len(window.frames) < 2:
-            continue
-        span = slice(window.frames.start, window.frames.stop)
-        direct, wanted = (downscale_video(frames, span, size) for frames in (edited.frames, target))
-        weights = _pixel_weights(edited.masks, window.frames, direct.shape[-1])
+
+    def mix_of(frames: range) -> Tensor:
+        direct, wanted = (downscale_video(video, frames, size) for video in (edited.frames, target))
+        weights = (1 + (PART_WEIGHT - 1) * _mean_parts(edited, frames, direct.shape[-1])).sqrt()
         corrections = wanted.sub_(direct).mul_(weights).flatten(1)
-        samples = direct.sub_(direct.mean(0)).mul_(weights).flatten(1)
-        gram = (samples @ samples.T).double()
+        gram = _gram(samples := direct.sub_(direct.mean(0)).mul_(weights).flatten(1))
         step = (gram.diag()[1:] + gram.diag()[:-1] - 2 * gram.diag(1)).mean().clamp_min(1e-3)
         damped = gram + (MIN_RIDGE + ridge) * step * torch.eye(len(gram))
-        mix = torch.linalg.solve(damped, (samples @ corrections.T).double()).T.float()
-        codes = edited.codes[span].clone()
-        if edited.displacement is not None:  # the last values of a code are the weights of the generator's warp
-            codes[:, -1, -edited.displacement.shape[1] :] += RESTORED * edited.displacement[span]
+        return torch.linalg.solve(damped, (samples @ corrections.T).double()).T
+
+    return _mixed_residuals(edited, mix_of)
+
+
+def _mixed_residuals(edited: EditedVideo, mix_of: Callable[[range], Tensor]) -> Tensor:
+    """Return the residuals (T, ...), given the mix (N, N) of a window's N frames. Overlaps are cross-faded."""
+    residuals, change = torch.zeros_like(edited.codes), spatial_change if edited.codes.ndim == 4 else mixed_change
+    for window in (window for window in edited.windows if len(window.frames) > 1):
+        span = slice(window.frames.start, window.frames.stop)
         fade = torch.tensor([edited.window_shares(position)[window] for position in window.frames])
-        change = spatial_change if codes.ndim == 4 else mixed_change
-        residuals[span] += change(fade[:, None] * mix, codes)
+        residuals[span] += change(fade[:, None] * mix_of(window.frames).float(), edited.codes[span])
     return residuals
 
 
@@ -73,12 +106,25 @@ def spatial_change(mix: Tensor, codes: Tensor) -> Tensor:
     return mixed_change(mix, smooth) + gain * mixed - detail
 
 
-def downscale_video(frames: Frames, span: slice, size: int) -> Tensor:
-    """Return a span of frames as (T, 3, S, S) images with a side of at most ``size`` px."""
-    return torch.cat([downscale(frames.images([position]), size) for position in range(span.start, span.stop)])
+def downscale_video(frames: Frames, positions: range, size: int) -> Tensor:
+    """Return some frames as (T, 3, S, S) images with a side of at most ``size`` px."""
+    return torch.cat([downscale(frames.images([position]), size) for position in positions])
 
 
-def _pixel_weights(masks: PartMasks | None, frames: range, size: int) -> Tensor:
-    if masks is None:
-        return torch.ones(())
-    return (1 + (PART_WEIGHT - 1) * masks.select(frames).mean_parts(size)).sqrt()
+def _gram(samples: Tensor) -> Tensor:
+    return (samples.flatten(1) @ samples.flatten(1).T).double()
+
+
+def _mean_parts(edited: EditedVideo, frames: range, size: int) -> Tensor:
+    return torch.zeros(()) if edited.masks is None else edited.masks.select(frames).mean_parts(size)
+
+
+def _changing_in_source(edited: EditedVideo, frames: range, size: int) -> Tensor:
+    """Return (S, S), which is 1 where the source ever changes in a way that no warp could restore, as in a blink."""
+    assert edited.aligned is not None
+    largest = np.zeros((size, size), np.float32)
+    with opencv_in_one_thread():
+        small = (resized(frame, (size, size)).astype(np.float32) for frame in edited.aligned.select(frames).stream())
+        for pair in pairwise(small):
+            np.maximum(largest, real_change(*pair), out=largest)
+    return torch.from_numpy(2 * fast_blur((largest > 1).astype(np.float32), PART_SIGMA_PX)).clamp(max=1)

@@ -1,7 +1,8 @@
-"""The target video of ``recipe=tempcons``: the direct edit without its flicker. Not in the paper.
+"""The solved target of ``recipe=tempcons``: the direct edit without its flicker. Not in the paper.
 
-The target is computed once, in pixels. The phases then train the generator to render it, which keeps the result within
-the range of the generator. ``target_solver`` chooses between two solvers; docs/method.md compares them.
+It is for the videos that calm codes don't suit: reference frames, spatial codes, and those without a source. It is
+computed once, in pixels. The phases then train the generator to render it, which keeps the result within the range of
+the generator. ``target_solver`` chooses between two solvers; docs/method.md compares them.
 """
 
 from collections.abc import Iterator

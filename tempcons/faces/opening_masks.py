@@ -17,6 +17,9 @@ from tempcons.consistency.part_masks import PartMasks
 GAP_RAMP = 0.008, 0.02
 # The ellipses' horizontal and vertical margin, as fractions of the crop's side. A style may enlarge the eyes.
 MARGIN = 0.03, 0.04
+# A mouth that opens also changes the nostrils and the smile lines, up to this fraction of the side above its ellipse.
+ABOVE_MOUTH = 0.1
+GLASSES_RADII = 0.16, 0.1  # with the margin, such an ellipse around an eye holds the rim of large glasses
 
 
 @dataclass(frozen=True)
@@ -43,13 +46,21 @@ class OpeningMasks(PartMasks):
     def unoccluded(self, frames: Sequence[int], others: Sequence[int], size: int) -> Tensor:
         current, other = self.openings[list(frames)], self.openings[list(others)]
         changed = (((current - other)[..., 4].abs() - GAP_RAMP[0]) / (GAP_RAMP[1] - GAP_RAMP[0])).clamp(0, 1)
-        inside = _ellipses(current[..., :2], current[..., 2:4].maximum(other[..., 2:4]), size)
+        centres, radii = current[..., :2].clone(), current[..., 2:4].maximum(other[..., 2:4])
+        centres[:, 0, 1] -= ABOVE_MOUTH / 2
+        radii[:, 0] += ABOVE_MOUTH / 2
+        inside = _ellipses(centres, radii, size)
         return 1 - (changed[..., None, None] * inside).amax(1, keepdim=True)
 
     def uncovered(self, frames: Sequence[int], size: int) -> Tensor:
         if self.free is None:
             return torch.ones(len(frames), 1, size, size)
         return F.interpolate(self.free[list(frames), None], size, mode="bilinear")
+
+    def rigid(self, frames: Sequence[int], size: int) -> Tensor:
+        eyes = self.openings[list(frames), 1:]
+        radii = eyes.new_tensor(GLASSES_RADII).expand_as(eyes[..., :2])
+        return _ellipses(eyes[..., :2], radii, size).amax(1, keepdim=True)
 
 
 def _covering(openings: Tensor, size: int) -> Tensor:

@@ -15,9 +15,9 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 from torch.utils.checkpoint import checkpoint
 
+from tempcons.base.resample import warp_images
 from tempcons.errors import ConfigError, check_shape
 from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, Noise
-from tempcons.networks.residual_motion import warp_images
 
 MOTION_ROWS = 8  # leading rows of W+ that control shape and motion; the later rows control colour
 LEAKY_SLOPE, ACTIVATION_GAIN = 0.2, math.sqrt(2.0)
@@ -79,10 +79,9 @@ class FaceGenerator(ImageGenerator):
         input, conv1: the first layers of the synthesis network.
         channels: number of feature channels by resolution in px.
         noises: holds the noise maps.
-        motion: the flow fields of a clip (:mod:`.residual_motion`), or None. Like the fitted noise, they belong to the
-            clip, and apply only with the stored noise.
-        late_fields: how many of the leading flow fields are applied in a second warp. A run warps a style's finished
-            frames once more, and its loaded generator needs this to render the same pixels.
+        motion: None, except in a loaded result of an earlier release, whose generator warps its own images. Then it
+            holds K flow fields (K, 2, G, G), which are weighted by the last K entries of a frame's code.
+        late_fields: how many of the leading flow fields are applied in a second warp.
     """
 
     input: ConstantInput
@@ -113,15 +112,19 @@ class FaceGenerator(ImageGenerator):
             ValueError: the codes have the wrong shape.
         """
         check_shape(w, (None, self.n_latent, self.style_dim), "W+ codes")
-        return self.warped(self.to_image(self._features_from_input(w, self._noises(w, noise), self.size), w), w, noise)
+        images = self.to_image(self._features_from_input(w, self._noises(w, noise), self.size), w)
+        return self._with_stored_warp(images, w) if noise == "const" else images
 
-    def warped(self, images: Tensor, w: Tensor, noise: Noise = "const") -> Tensor:
-        """Warp full images (B, 3, S, S) of codes (B, L, D) by the clip's residual motion, if it has any."""
-        fields, weights = self.motion if noise == "const" else None, w[:, -1]
-        if fields is not None and self.late_fields:
-            fields, early = fields[: self.late_fields], fields[self.late_fields :]
-            images, weights = warp_images(images, early, weights).clamp(-1, 1), weights[:, : -len(early)]
-        return warp_images(images, fields, weights)
+    def _with_stored_warp(self, images: Tensor, w: Tensor) -> Tensor:
+        """Warp full images (B, 3, S, S) of codes (B, L, D) by the fields in ``motion``, if there are any."""
+        if self.motion is None:
+            return images
+        weights, late = w.detach()[:, -1, -len(self.motion) :].float(), self.late_fields
+        with torch.autocast(w.device.type, enabled=False):
+            images = warp_images(images, torch.tensordot(weights[:, late:], self.motion[late:], dims=1))
+            if late:
+                images = warp_images(images.clamp(-1, 1), torch.tensordot(weights[:, :late], self.motion[:late], 1))
+        return images
 
     @property
     def num_layers(self) -> int:
@@ -138,7 +141,7 @@ class FaceGenerator(ImageGenerator):
 
     def synthesis_from(self, features: Features, w: Tensor) -> Tensor:
         """Render the images of :meth:`synthesis` from intermediate features."""
-        return self.warped(self.to_image(self.features(w, self.size, features), w), w)
+        return self._with_stored_warp(self.to_image(self.features(w, self.size, features), w), w)
 
     def _features_from_input(self, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
         return self.run_blocks((self.conv1(self.input(len(w)).to(w.dtype), w[:, 0], noises[0]),), w, noises, size)

@@ -66,6 +66,10 @@ class ImageGenerator(nn.Module, ABC):
         """Undo :meth:`to_rows`."""
         return rows
 
+    def own_flows(self, flows: Tensor) -> Tensor:
+        """Convert flows (T, 2, G, G) on the square images, in fractions of their side, to a user's own images."""
+        return flows
+
     @abstractmethod
     def sample_codes(self, count: int, random: torch.Generator) -> Tensor:
         """Sample typical codes (count, L, D)."""

@@ -20,8 +20,8 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from tempcons.base.constants import constant
+from tempcons.base.resample import Window
 from tempcons.networks.generator import LEAKY_SLOPE, ConstantInput, EqualLinear, FaceGenerator, Features, Noise
-from tempcons.networks.residual_motion import Window, render_warped
 from tempcons.networks.styled_mix import styled_mix
 
 HEAD_SIZE, HEAD_WIDTHS = 256, (128, 96)  # the side in px of the head's images, and its layers' channels
@@ -232,14 +232,12 @@ class MobileStyleGAN(FaceGenerator):
             size: side of the full images in px; None for the generator's size.
             start: (B, C, S, S) features of the full images to go on from; None starts at the input.
         """
+        if self.motion is not None:  # its warp needs the full images
+            return super().render_window(w, rows, columns, noise=noise)
         size = size or self.size
         last = BEFORE_HEAD if self.uses_head and size == HEAD_SIZE else min(size, max(self.channels))
-
-        def render(rows: slice, columns: slice) -> Tensor:
-            x, inner = self.window_features(w, rows, columns, size, last, noise, start)
-            return self._image(x, w, last, size)[(..., *inner)]
-
-        return render_warped(render, self.motion if noise == "const" else None, w[:, -1], (rows, columns), size)
+        x, inner = self.window_features(w, rows, columns, size, last, noise, start)
+        return self._image(x, w, last, size)[(..., *inner)]
 
     def window_features(
         self,

@@ -87,6 +87,14 @@ class ModuleGenerator(ImageGenerator):
             images = F.interpolate(images, scale_factor=self.zoom, mode="bilinear")
         return F.pad(images, (0, self.size - images.shape[-1], 0, self.size - images.shape[-2]), mode="replicate")
 
+    def own_flows(self, flows: Tensor) -> Tensor:
+        flows = flows.float()
+        height, width = (self.zoom * side / self.size for side in self.image_size)  # the part without the padding
+        crop = flows.new_tensor([[width, 0, width - 1], [0, height, height - 1]]).expand(len(flows), 2, 3)
+        grid = F.affine_grid(crop, list(flows.shape), align_corners=False)
+        cropped = F.grid_sample(flows, grid, padding_mode="border", align_corners=False)
+        return cropped / flows.new_tensor([width, height])[:, None, None]
+
     def to_rows(self, codes: Tensor) -> Tensor:
         """Arrange codes as (B, L, D). Each place of a spatial code becomes a row."""
         codes = codes.movedim(1, -1) if len(self.code_shape) > 2 else codes

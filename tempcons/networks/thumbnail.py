@@ -10,7 +10,6 @@ from torch import Tensor, nn
 
 from tempcons.networks.generator import EqualLinear, Features
 from tempcons.networks.mobile_stylegan import MobileStyleGAN, SeparableConv, ToBands, inverse_haar
-from tempcons.networks.residual_motion import render_warped
 
 SIZE, FEATURE_SIZE = 128, 32  # the sides in px of the images, and of the features that they are rendered from
 ROW, COLOUR_ROWS = 7, slice(8, 14)  # the first row after those features; the rows whose mean sets the colours
@@ -55,14 +54,11 @@ class Thumbnails(nn.Module):
 
     def synthesis_from(self, features: Features, w: Tensor) -> Tensor:
         """Render the images of :meth:`synthesis` from intermediate features."""
-        return self.generator.warped(self.head(*self.generator.features(w, FEATURE_SIZE, features), w), w)
+        images: Tensor = self.head(*self.generator.features(w, FEATURE_SIZE, features), w)
+        return images
 
     def render_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:
         """Render a window (B, 3, h, w) of the images of :meth:`synthesis`."""
-
-        def render(rows: slice, columns: slice) -> Tensor:
-            x, window = self.generator.window_features(w, rows, columns, SIZE, FEATURE_SIZE)
-            image: Tensor = self.head(x, w)[(..., *window)]
-            return image
-
-        return render_warped(render, self.generator.motion, w[:, -1], (rows, columns), SIZE)
+        x, window = self.generator.window_features(w, rows, columns, SIZE, FEATURE_SIZE)
+        images: Tensor = self.head(x, w)[(..., *window)]
+        return images

@@ -1,7 +1,8 @@
 """The two phases as cached stages of a run."""
 
+from collections.abc import Callable
 from dataclasses import asdict, dataclass, fields, replace
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Any
 
@@ -16,8 +17,8 @@ from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.measuring import Measurements
 from tempcons.consistency.settings import Recipe
-from tempcons.consistency.target import target_frames
 from tempcons.networks.context import Context
+from tempcons.networks.weights.assets import load_state, save_state
 from tempcons.networks.weights.stored import save_codes, save_generator, saved_codes, saved_generator
 from tempcons.run.metrics.crops import cached_measurements
 
@@ -28,12 +29,12 @@ ONLY_PHASE2 = (
     *("first_layer", "last_layer", "frozen_share", "phase2"),
 )
 # Settings that neither reads: a label, and what a run does before and after them.
-NOT_IN_KEY = ("recipe", "typical_anchor", "refit_motion")
+NOT_IN_KEY = ("recipe", "typical_anchor", "residual_motion")
 
 
 @dataclass(kw_only=True)
 class CachedPhases(Phases):
-    """Keeps the target and each phase's result in the run's cache. Phase 1 renders only the ``measured`` frames."""
+    """Keeps the target and the results of the phases and of the motion step in the run's cache."""
 
     context: Context
 
@@ -64,7 +65,7 @@ class CachedPhases(Phases):
         settings = asdict(replace(self.recipe, losses={}))
         return {
             **self._video_key,
-            "target": self.target,
+            "target": self.target,  # with calm codes, it follows from the other entries
             "recipe": {name: value for name, value in settings.items() if name not in (*unused, *NOT_IN_KEY)},
             "losses": component_key(losses_of_phase(self.recipe, phase)),
             "curve": {"validation": self.metrics_every, "gradients": self.log_gradients},  # cached with the result
@@ -75,17 +76,32 @@ class CachedPhases(Phases):
             **self.context.family.cache_key("generator", "perceptual", "flow", "measuring_flow"),
         }
 
-    @cached_property
-    def target(self) -> Frames | None:
-        if not self.recipe.lambda_target:
-            return None
+    def solve_target(self, path: Path | None = None) -> Frames:
+        settings = self.recipe.target_solver, self.recipe.target_anchor, self.recipe.target_data
+        return self._frames("target", {**self._video_key, "settings": settings}, super().solve_target)
 
+    def render(self, codes: Tensor, path: Path | None = None) -> Frames:
+        depends = {"codes": codes, "generator": self.video.generator, **self.context.family.cache_key("generator")}
+        return self._frames("target", depends, partial(super().render, codes))
+
+    def _frames(self, stage: str, depends: dict[str, Any], write: Callable[[Path], Frames]) -> Frames:
         def make(folder: Path) -> None:
-            target_frames(self.video, self.recipe, folder / "frames.npy")
+            write(folder / "frames.npy")
 
-        depends = {**self._video_key, "weights": [self.recipe.target_anchor, self.recipe.target_data]}
-        folder = self.context.cache.get("target", depends | {"solver": self.recipe.target_solver}, make)
-        return Frames.open(folder / "frames.npy")
+        return Frames.open(self.context.cache.get(stage, depends, make) / "frames.npy")
+
+    def moved(self, frames: Frames, path: Path | None = None) -> tuple[Frames, Tensor]:
+        def make(folder: Path) -> None:
+            _, flows = Phases.moved(self, frames, folder / "frames.npy")
+            save_state(folder / "flows.safetensors", {"flows": flows}, {})
+
+        video = {name: getattr(self.video, name) for name in ("aligned", "scenes", "masks", "domain")}
+        folder = self.context.cache.get("motion", {"frames": frames, **video}, make)
+        return Frames.open(folder / "frames.npy"), load_state(folder / "flows.safetensors")[0]["flows"]
+
+    def restore_motion(self, rendering: Rendering) -> Rendering:
+        with logged_stage("motion step"):
+            return super().restore_motion(rendering)
 
     @cached_property
     def measurements(self) -> Measurements:
@@ -96,11 +112,11 @@ class CachedPhases(Phases):
 
         def make(folder: Path) -> dict[str, Any]:
             self.fit(module := self.latent_phase(), edited.codes, folder)
-            codes, _, outcome = self.sharp_codes(module, folder / "frames.npy", self.measured)
+            codes, _, outcome = self.sharp_codes(module, folder / "frames.npy")
             save_codes(folder / "codes.safetensors", codes)
             return {"guard": outcome}
 
-        folder = self._cached("phase1", {"shown": self.measured}, make)
+        folder = self._cached("phase1", {}, make)
         codes, frames = saved_codes(folder / "codes.safetensors"), Frames.open(folder / "frames.npy")
         return Rendering(codes=codes, generator=edited.generator, frames=frames, folder=folder)
 

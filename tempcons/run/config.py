@@ -17,7 +17,7 @@ from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import build_dataclass, settings_of
 from tempcons.compositing.settings import StitchConfig
 from tempcons.consistency.edited_video import Domain
-from tempcons.consistency.settings import PHASES, RECIPE, Recipe, build_recipe
+from tempcons.consistency.settings import PHASES, RECIPE, Recipe, build_recipe, warn_of_unsolved_target
 from tempcons.editing.config import EditConfig
 from tempcons.editing.editors import AdaptedGenerator
 from tempcons.editing.inversion.interface import Inversion
@@ -36,7 +36,6 @@ from tempcons.run.planning.unused_settings import warn_of_edit_with_people
 from tempcons.video.clip import ClipConfig
 from tempcons.video.output import RenderConfig
 
-DIRECT_EDIT = ("every_frame", "residual_motion")  # settings of the run that a recipe's file may have
 DERIVED = ("composed", "others", "mesh_recipe", "may_run_own_code")  # fields of Config that are no settings
 
 
@@ -84,7 +83,6 @@ class Config:
     draft: bool  # a quick preview: the direct edit, without fitting the generator's noise
     anchor: int | None  # frame id of the anchor; None: the recipe's choice in each scene
     anchor_window: int | None  # frames that share an anchor; None: all of a scene
-    residual_motion: int = 0  # flow fields that give the direct edit the source's motion; 0 for none
     clip: ClipConfig
     align: AlignConfig
     family: FamilyConfig
@@ -115,7 +113,6 @@ class Config:
         if not 0 <= self.seed < 2**32:
             raise ConfigError("config", f"seed = {self.seed}", f"use a number from 0 to {2**32 - 1}")
         check_number("excerpt_frames", self.excerpt_frames, 2)
-        check_number("residual_motion", self.residual_motion, 0)
         check_number("anchor_window", self.anchor_window, 2)
         if isinstance(self.inversion, PTI) and any(isinstance(p.editor, AdaptedGenerator) for p in self.edit.parts):
             finding = f"edit={self.edit.name} brings its own generator, inversion=pti tunes another"
@@ -184,6 +181,8 @@ def parse(config: DictConfig, origin: Origin) -> Config:
     with explain_settings():
         first, *others = (_parse(raw, values, origin) for values in settings_per_person(composed))
     warn_of_edit_with_people(composed)
+    if first.renders_every_frame and first.recipe.mapper_init == "calm":
+        warn_of_unsolved_target(origin.overrides)
     has_own_code = bool(origin.folders) or any(part.target not in BUNDLED for part in components_in(composed))
     return dataclasses.replace(first, others=tuple(others), may_run_own_code=has_own_code)
 
@@ -208,7 +207,7 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], origin: Origin) -> Con
         "logger": parse_loggers(composed.get("logger") or {}),
     }
     if isinstance(values.get("compare"), dict):  # a comparison starts from the run's direct edit of every frame
-        values["compare"] = {name: value for name, value in values["compare"].items() if name not in DIRECT_EDIT}
+        values["compare"] = {name: value for name, value in values["compare"].items() if name != "every_frame"}
     if values.setdefault("baselines", {}):
         from tempcons.run.baselines.methods import parse_baselines  # loads PyTorch
 

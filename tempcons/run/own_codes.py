@@ -45,7 +45,7 @@ log = logging.getLogger(__name__)
 # The settings of the stages that such a run skips.
 UNUSED = (
     *("align", "inversion", "edit", "people", "stitch", "render", "draft", "compare", "baselines", "every_frame"),
-    *("excerpt_frames", "residual_motion", "metrics.controls", "metrics.identity"),
+    *("excerpt_frames", "metrics.controls", "metrics.identity"),
 )
 MAX_STRETCH = 0.02  # the fraction by which a source's aspect ratio may differ from that of the generator's images
 
@@ -88,7 +88,7 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
     with explain_memory(trainer.name, has_own_codes=True), method.open_log(folder) as run_log:
         outcome = method.run(run_log, cached)
         with logged_stage("metrics and report"):
-            run_log.replay_epochs({name: stage.folder for name, stage in outcome.stages.items()}, cache.reused)
+            run_log.replay_epochs({name: outcome.phases[name].folder for name in outcome.epochs}, cache.reused)
             fps = clip.fps if clip else (clip_config.fps or FOLDER_FPS) / clip_config.stride
             report = report_of(outcome, path.stem, fps, steps=cache.records, source=str(clip.source if clip else path))
             files = write_outcome(folder, outcome, report)

@@ -75,12 +75,13 @@ class PhaseResults(NamedTuple):
     """The reference frames of one layer."""
 
     edited: EditedCrops  # the direct edit
-    phases: dict[str, Rendering]  # each phase's result by its name, in order; empty if no phase ran
+    phases: dict[str, Rendering]  # the results of the phases and the motion step by name, in order; empty if none ran
     measurements: Measurements | None = None  # the phases' measurements, which hold the source's flow
+    before: Rendering | None = None  # the frames without the edit, with the motion of ``last``; None: as they were
 
     @property
     def last(self) -> Rendering:
-        """The output of the last phase, or else the direct edit. The layer is baked from it."""
+        """The output of the last stage, or else the direct edit. The layer is baked from it."""
         return [self.edited, *self.phases.values()][-1]
 
 
@@ -175,7 +176,9 @@ def edit_person(
             sources.append(None)
             continue
         rendered = render(planned)
-        source = LayerSource(person.clip, person.geometry, rendered.edited, rendered.last, planned.spec)
+        source = LayerSource(
+            person.clip, person.geometry, rendered.edited, rendered.last, planned.spec, rendered.before
+        )
         with logged_stage("make the layer"):
             layers.append(make_layer(source, stitch, context, quick))
         sources.append(source)
@@ -190,7 +193,9 @@ def without_phases(
     """Composite the ablation of an edit, with layers baked from the direct edit. Only ``frame_ids`` may be read."""
     stitch, shown = config.stitch, range(frame_ids[0], frame_ids[-1] + 1)
     layers = [
-        layer if source is None else make_layer(replace(source, last=source.edited, shown=shown), stitch, context)
+        layer
+        if source is None
+        else make_layer(replace(source, last=source.edited, before=None, shown=shown), stitch, context)
         for layer, source in zip(edited.composite.layers, edited.sources, strict=True)
     ]
     return replace(edited.composite, layers=layers).onto(background)

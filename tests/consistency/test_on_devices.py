@@ -100,7 +100,7 @@ def test_devices_divide_a_budgets_steps_but_not_those_that_a_user_sets(devices, 
 def test_only_divided_steps_get_larger_learning_rates():
     alone, shared = (phases_on(devices, "phase1.steps=5").generator_phase().recipe for devices in (1, 4))
     assert alone == compose("edit=nada_sketch", "phase1.steps=5").recipe and shared.phase1 == alone.phase1
-    assert (shared.phase2.lr, shared.phase2.kernel_lr, shared.phase2.noise_lr) == pytest.approx((2e-3, 0.036, 0.03))
+    assert (shared.phase2.lr, shared.phase2.kernel_lr, shared.phase2.noise_lr) == pytest.approx((2e-3, 0.024, 0.03))
     assert shared.weight_decay == 2 * alone.weight_decay
 
 

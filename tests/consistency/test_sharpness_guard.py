@@ -12,7 +12,7 @@ from tempcons.base.frames import Frames
 from tempcons.consistency.added_losses import AddedLoss
 from tempcons.consistency.metrics.quality import sharpness
 from tempcons.consistency.settings import LossConfig, PhaseSettings
-from tempcons.consistency.sharpness_guard import last_sharp_state, report_later_blur
+from tempcons.consistency.sharpness_guard import last_sharp_state
 from tempcons.run.cached_phases import CachedPhases
 
 
@@ -70,12 +70,6 @@ def test_a_run_stores_the_good_state_and_says_so_again_when_it_is_reused(tmp_pat
 
 def texture(contrast: float) -> Frames:
     return Frames((128 + contrast * np.random.default_rng(0).uniform(-100, 100, (1, 16, 16, 3))).astype(np.uint8))
-
-
-@pytest.mark.parametrize("contrast, minimum, warns", [(0.8, 0.9, True), (0.99, 0.9, False), (0.8, 0, False)])
-def test_blur_after_the_guard_is_reported(contrast, minimum, warns, caplog):
-    report_later_blur("a warp", texture(contrast), texture(1), minimum)
-    assert ("after a warp, the sharpness is 0." in caplog.text) == warns
 
 
 def test_a_phase_that_sharpens_a_blurred_start_is_kept():

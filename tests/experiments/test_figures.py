@@ -74,10 +74,10 @@ def test_a_missing_clip_is_reported_before_any_job_runs(measurement):
 
 
 @pytest.mark.parametrize(
-    "name", ["table1", "table2", "comparison", "table3", "paper_setting", "parts", "sweep", "styles"]
+    "name", ["table1", "table2", "comparison", "table3", "paper_setting", "parts", "sweep", "styles", "edits"]
 )
 def test_the_methods_jobs_are_accepted_runs_on_whole_clips(name, tmp_path):
-    for clip in (*jobs.CLIPS, *jobs.STYLE_CLIPS.values()):
+    for clip in (*jobs.CLIPS, *jobs.STYLE_CLIPS.values(), *jobs.CASES.values()):
         (tmp_path / f"{clip}.mp4").touch()
     *_, job = TABLES[name].jobs(Options(tmp_path, tmp_path))
     _, *settings = job.commands(tmp_path)[0]
@@ -126,7 +126,7 @@ def test_a_mean_change_is_the_mean_of_the_runs_changes():
 
 
 def test_a_method_that_two_jobs_measure_has_one_row_and_each_change_is_from_its_own_direct_edit():
-    methods = {"a-paper": ["direct", "phase2", "recipe_paper"], "a-tempcons": ["direct", "phase2"]}
+    methods = {"a-paper": ["direct", "moved", "recipe_paper"], "a-tempcons": ["direct", "moved"]}
     errors = [2e-4, 1e-4, 1.8e-4, 1e-4, 6e-5]
     rows = pd.DataFrame([(job, name) for job in methods for name in methods[job]], columns=["job", "method"])
     rows = rows.assign(edit="a", lpips=0.1, followed=1.0, sharpness=1.0)
@@ -150,7 +150,12 @@ def test_emulated_bfloat16_rounds_as_the_real_one_does():
 
 
 def test_table_3_shows_what_is_not_measured():
-    rows = read_rows(RAW / "table3.csv").query("edit == 'surprised' and job != 'surprised-paper-latent'")
+    runs = [
+        (recipe, phase) for recipe in jobs.RECIPES for phase in jobs.PHASES if (recipe, phase) != ("paper", "latent")
+    ]
+    rows = [("-".join(run), *run, method) for run in runs for method in ("direct", "phase2")]
+    rows = pd.DataFrame(rows, columns=["job", "recipe", "phase", "method"])
+    rows = rows.assign(edit="surprised", domain="in", seed=0, e_warp=1e-4, lpips=0.1, is_result=rows.method != "direct")
     lines = TABLES["table3"].format(rows).splitlines()[2:]
     assert len(lines) == 6
     assert [line.split(" | ")[0] for line in lines if "| - | - |" in line] == ["| `surprised`, `paper`, `latent`"]

@@ -47,13 +47,14 @@ CHANGES = {
         target_pixels=90 lambda_l1=90 mask_eps=false mask_parts=false phase1.warm_up=0
         lambda_photo=900 lambda_eps=900 lambda_target=0 lambda_sharp=900 pairs=anchor fixed_anchor=true
         rare_frames=false pairs_per_step=2 visibility=900 detach_masks=false family.flow.updates=2 flow=dis
-        alpha=0.5 lambda_rf=9 mapper=levels mapper_init=zero target_anchor=20 target_data=5 anchor=0 anchor_window=2
-        target_solver=steady min_sharpness=1.5
+        alpha=0.5 lambda_rf=9 mapper=levels mapper_init=zero mapper_init=solved anchor=0 anchor_window=2
+        min_sharpness=1.5
         typical_anchor=false phase1.lr=1 phase1.epochs=2 phase1.schedule=constant phase1.kernel_lr=0.1 phase1.steps=2
         phase1.growth=0.5 phase1.patch=1 family.flow.size=31 family.measuring_flow.kind=farneback
         metrics.every_epochs=1 metrics.gradients=true metrics.controls=true trainer.checkpointing=true
         +trainer.gradient_clip_val=1e-9 budget=thorough domain=in
     """,
+    f"{STYLE} phase=latent residual_motion=0 mapper_init=solved": "target_anchor=20 target_data=5 target_solver=steady",
     f"{IN_DOMAIN} phase=both residual_motion=0": """
         lambda_r=900 weight_decay=0.01 lambda_m=900 regularise_every=1 first_layer=1 last_layer=6 frozen_share=0.2
         outside_power=3 thumbnails=false phase2.lr=0.01 phase2.epochs=2 phase2.schedule=constant phase2.kernel_lr=0.1
@@ -61,7 +62,7 @@ CHANGES = {
         r_factor=90 phase2.warm_up=1
     """,
     STYLE: """
-        refit_motion=false residual_motion=1 seed=1 edit=nada_elf edit.strength=0.5 edit.from=0.04s edit.to=0.06s
+        residual_motion=false seed=1 edit=nada_elf edit.strength=0.5 edit.from=0.04s edit.to=0.06s
         stitch.recolour=false align.landmarks_path=moved.npy align.smoothing_s=0.5 align.steady_s=0 render.label=true
         render.lossless=true render.crf=30 draft=true phase=both
     """,
@@ -86,7 +87,7 @@ WITHOUT_CASE = {
     "they need other files or processes": "codes clip.fps stitch.tuning trainer.devices",
 }
 CASES = [(run, change) for run, changes in CHANGES.items() for change in changes.split()]
-SAMPLE = {(STYLE, "refit_motion=false"), *random.Random(0).sample(CASES, 5)}  # the others are slow
+SAMPLE = {(STYLE, "residual_motion=false"), *random.Random(0).sample(CASES, 5)}  # the others are slow
 IN_FULL = {*SAMPLE, *((run, changes.split()[0]) for run, changes in CHANGES.items())}
 WITH_TIMES = {"manifest.json", "report.html", "epochs.csv"}
 
@@ -155,8 +156,10 @@ def test_a_warm_cache_gives_what_an_empty_one_gives(run, settings, change, tmp_p
 
 
 def test_a_change_after_phase_2_reaches_the_video_and_reuses_the_phases(run):
-    first, second = run(STYLE), run(f"{STYLE} refit_motion=false")
-    assert all(results(first)[name] != results(second)[name] for name in ("phase2.mp4", "full.mp4", "metrics.json"))
+    first, second = run(STYLE), run(f"{STYLE} residual_motion=false")
+    assert all(results(first)[name] != results(second)[name] for name in ("full.mp4", "metrics.json"))
+    assert results(first)["phase2.mp4"] == results(second)["phase2.mp4"]
+    assert results(first).keys() - results(second).keys() == {"moved.mp4"}
     assert [stage["reused"] for stage in stages(second) if stage["step"].startswith("phase")] == [True, True]
 
 
@@ -184,6 +187,7 @@ CODE_OF_INPUTS = {
     "codes": ["editing.inversion.methods"],
     "edit": ["editing.editors"],
     "target": ["networks.flow", "faces.opening_masks"],
+    "motion": ["faces.opening_masks"],
     "phase1": ["networks.weights.flow", "faces.opening_masks"],
     "phase2": ["networks.weights.flow", "faces.opening_masks"],
     "full_frames": ["compositing.composite", "compositing.baking.build"],

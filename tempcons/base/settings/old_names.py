@@ -17,13 +17,15 @@ SETTINGS = {
     "hardware": "trainer",
     "inversion.pivotal.lambda_perceptual": "inversion.pivotal.lambda_lpips",
 }
-ARGUMENTS = {"compare=false": "~compare"}
+ARGUMENTS = {"compare=false": "~compare", "refit_motion=false": "residual_motion=false"}
 # Renamed keys, which users' YAML files may have too.
 KEYS = {"edit.spares": "protected_region", "edit.mobile.own_lips": "is_surface", "edit.ffhq.own_lips": "is_surface"}
 # Removed settings, and one removed download. They are accepted and ignored.
 GONE = {
     "face-parsing",
     "speed",
+    "refit_motion",
+    "compare.refit_motion",
     *_within("align", "detector min_face_px"),
     *_within("edit", "refine refine_as refine_generator refine_generators refines"),
     *_within("edit.embedded edit.mobile edit.ffhq", "draws expression finish moves teach tuning"),
@@ -48,6 +50,8 @@ CHOICES = {
     "target_solver": {"least_squares": "registered_mean"},
     "trainer": {"80gb": "24gb", "auto": "default"},
 }
+# Switches that were numbers. Any number above 0 turns them on.
+COUNTS = ("residual_motion",)
 # On family=mobile, inversion=joint used to be called pti. These of its ``pivotal`` settings are ``noise`` settings now.
 LEARNED_NOISE = {name: name for name in ("finest_ratio", "finest_size", "lambda_l2", "lambda_lpips", "steps")}
 LEARNED_NOISE |= {f"noise_{name}": name for name in ("changes", "lr", "sizes")}

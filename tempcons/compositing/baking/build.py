@@ -56,8 +56,9 @@ class LayerSource:
     clip: Clip
     geometry: Geometry  # the head geometry of all aligned frames
     edited: EditedCrops  # the edited reference frames, before the phases
-    last: Rendering  # the reference frames after the last phase, or ``edited`` if no phase runs
+    last: Rendering  # the reference frames after the phases and the motion step, or ``edited`` if none runs
     spec: LayerSpec
+    before: Rendering | None = None  # the frames without the edit that ``last`` is compared with; None: the edit's own
     shown: range | None = None  # the ids of the only frames that will be rendered; None for all
 
 
@@ -83,8 +84,9 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         style = StyleLayer(clip, references, edited.frame_filter, spec, config)
 
     def make_entries() -> Iterator[bytes]:
-        assert edited.unedited is not None
-        renderers: list[CropRenderer] = [partial(load_crop, edited.unedited.frames), partial(load_crop, after)]
+        before = source.before or edited.unedited
+        assert before is not None
+        renderers: list[CropRenderer] = [partial(load_crop, before.frames), partial(load_crop, after)]
         size = after.size[0]
         options = context.family.device, context.trainer.used_precision
         if style:
@@ -98,13 +100,13 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         region = "eyes" if spec.kind == "accessory" else spec.part if config.region == "face" else config.region
         if replacement.keeps_detail(spec, config) and not quick:
             renderers = [
-                render_close_up(rendering, references, region, *options) for rendering in (edited.unedited, source.last)
+                render_close_up(rendering, references, region, *options) for rendering in (before, source.last)
             ]
             size = max(size, CLOSE_UP_SIZE)
         size = max(GRID, min(size, int(side_px(references.aligned.quads).max())))  # at most the face's own size
         if spec.kind != "replacement":
             return (_bake_scene(source, references, scene, renderers, size) for scene in references.aligned.scenes)
-        frames, is_every_frame = (edited.unedited.frames, after), len(references) == len(geometry)
+        frames, is_every_frame = (before.frames, after), len(references) == len(geometry)
         patches = replacement.reference_patches(references, frames, renderers, size, spec, config, is_every_frame)
         return (patch.to_bytes() for patch in track(prefetch(patches), "cutting out the edit", len(after)))
 

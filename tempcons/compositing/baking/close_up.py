@@ -14,6 +14,7 @@ import numpy as np
 import torch
 
 from tempcons.base.arrays import blur
+from tempcons.base.resample import render_warped
 from tempcons.base.runtime.allocator import release_freed_memory
 from tempcons.compositing.image_ops import bounding_box, load_crop
 from tempcons.compositing.reference_frames import CropRenderer
@@ -71,8 +72,10 @@ def render_close_up(
             release_freed_memory()
         coarse = rendering.frames.take(index).astype(np.float32)
         rows, columns = mask_window(region(index)) if callable(region) else region_window(geometry, index, region)
+        unwarped = partial(network.render_window, rendering.codes[[index]].to(device), size=SIZE)
+        flows = None if rendering.flows is None else rendering.flows[[index]].to(device)
         with autocast(device, precision):
-            image = network.render_window(rendering.codes[[index]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
+            image = render_warped(unwarped, flows, (rows, columns), (SIZE, SIZE))[0].clamp(-1, 1)
         fine = ((image + 1) * 127.5).permute(1, 2, 0).cpu().numpy()
         result = cv2.resize(coarse, (SIZE, SIZE), interpolation=cv2.INTER_CUBIC).clip(0, 255)
         result[rows, columns] = fine + blur(result[rows, columns] - fine, sigma)

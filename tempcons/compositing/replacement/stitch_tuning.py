@@ -15,6 +15,7 @@ from torch import Tensor
 
 from tempcons.base.cache import CHECKPOINT
 from tempcons.base.frames import Frames, to_frames, write_array, write_frames
+from tempcons.base.resample import warp_images
 from tempcons.base.runtime.progress import track
 from tempcons.compositing.replacement.regions import dilated, region_mask
 from tempcons.compositing.settings import StitchConfig, TuningConfig
@@ -38,6 +39,7 @@ class Batch(NamedTuple):
     # Masks (B, 1, S, S), 0 or 1.
     border: Tensor
     content: Tensor
+    flows: Tensor | None = None  # (B, 2, G, G) the warp of the motion step, which ``edited`` has
 
 
 def tune_borders(
@@ -68,7 +70,8 @@ def tune_borders(
         regions = {i: region_mask(geometry, i, size, config.region) for i in indices}
         masks = [border_masks(regions[i], aligned.quads[i], clip.frames.size, tuning) for i in indices]
         border, content = (torch.from_numpy(np.stack(kind)[:, None]).float() for kind in zip(*masks, strict=True))
-        return Batch(codes[indices], aligned.frames.images(indices), frames.images(indices), border, content)
+        flows = last.select(indices).flows
+        return Batch(codes[indices], aligned.frames.images(indices), frames.images(indices), border, content, flows)
 
     def make(folder: Path) -> None:
         checkpoint = folder / CHECKPOINT
@@ -110,11 +113,11 @@ def tune_scenes(
         is_first = not config.warm_start or any(group.start == scene.start for scene in scenes)
         if is_first:
             tuned.load_state_dict(generator.state_dict())
-        batch = Batch(*(part.to(device) for part in load(group)))
+        batch = Batch._make(part if part is None else part.to(device) for part in load(group))
         with autocast(device, trainer.used_precision):
             tune(tuned, batch, config, config.steps if is_first else config.steps_after)
             with torch.no_grad():
-                write_array(parts[index], to_frames(tuned.synthesis(batch.codes)))
+                write_array(parts[index], to_frames(warp_images(tuned.synthesis(batch.codes), batch.flows)))
         save_state(checkpoint, tuned.state_dict(), {"done": index + 1})
     return parts
 
@@ -127,7 +130,7 @@ def tune(generator: FaceGenerator, batch: Batch, config: TuningConfig, steps: in
     generator.requires_grad_(True).style.requires_grad_(False)
     optimiser = torch.optim.Adam(generator.parameters(), lr=config.lr)
     for _ in range(steps):
-        images = generator.synthesis(batch.codes)
+        images = warp_images(generator.synthesis(batch.codes), batch.flows)
         border = masked_squared_error(images, batch.source, batch.border)
         content = masked_squared_error(images, batch.edited, batch.content)
         if 127.5 * border.item() ** 0.5 <= config.stop_levels:

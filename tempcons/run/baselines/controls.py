@@ -1,9 +1,11 @@
 """Controls: trivial ways to lower the warping error (``metrics.controls=true``).
 
 Smoothing the codes over time freezes motion. Averaging warped neighbours is hard to beat on neighbouring frames, but
-does little over long ranges. A useful method must beat both when all metrics are considered. The third control is the
-recipe's target, which shows what the phases add to it or lose of it. The fourth is the source, which doesn't flicker:
-an error below its own is probably bought with detail or motion.
+does little over long ranges. If the result has the motion step, the controls get it too, and the direct edit with that
+step is a further control. A useful method must beat them when all metrics are considered.
+
+A recipe's solved target shows what the phases add to it or lose of it. The source doesn't flicker, so an error below
+its own is probably bought with detail or motion.
 """
 
 from collections.abc import Iterator
@@ -20,12 +22,24 @@ from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.render import render_frames
-from tempcons.run.baselines.control_names import SOURCE, TARGET, TRIVIAL
+from tempcons.run.baselines.control_names import SOURCE, TARGET, TRIVIAL, WARP
 from tempcons.run.cached_phases import CachedPhases
 
 
-def controls(edited: EditedCrops, context: Context) -> dict[str, Frames]:
-    """Return the frames of the ``TRIVIAL`` controls and of the ``SOURCE`` by name. Scenes are processed separately."""
+def controls(edited: EditedCrops, recipe: Recipe | None, context: Context) -> dict[str, Frames]:
+    """Return the frames of the controls by name, given the recipe of the phases; None if no phase ran."""
+    videos = trivial_controls(edited, context)
+    if recipe is not None:
+        phases = CachedPhases.of(edited, recipe, context)
+        videos |= {WARP: edited.frames} if phases.restores_motion else {}
+        videos |= {} if phases.target is None else {TARGET: phases.target}
+        if phases.restores_motion:
+            videos = {name: phases.moved(frames)[0] for name, frames in videos.items()}
+    return videos | {SOURCE: edited.aligned}
+
+
+def trivial_controls(edited: EditedCrops, context: Context) -> dict[str, Frames]:
+    """Return the frames of the ``TRIVIAL`` controls by name. Scenes are processed separately."""
     family = context.family
 
     def make(folder: Path) -> None:
@@ -39,16 +53,10 @@ def controls(edited: EditedCrops, context: Context) -> dict[str, Frames]:
     scenes = [slice(scene.start, scene.stop) for scene in edited.scenes]
     depends = {"codes": edited.codes, "generator": edited.generator, "frames": edited.frames, "scenes": edited.scenes}
     folder = context.cache.get("controls", depends | family.cache_key("measuring_flow"), make)
-    return {name: Frames.open(folder / f"{name}.npy") for name in TRIVIAL} | {SOURCE: edited.aligned}
+    return {name: Frames.open(folder / f"{name}.npy") for name in TRIVIAL}
 
 
-def target_control(edited: EditedCrops, recipe: Recipe, context: Context) -> dict[str, Frames]:
-    """Return the recipe's target video by the name ``TARGET``; nothing if the recipe has none."""
-    target = CachedPhases.of(edited, recipe, context).target
-    return {} if target is None else {TARGET: target}
-
-
-def smooth_codes(codes: Tensor, sigma: float = 1.0) -> Tensor:
+def smooth_codes(codes: Tensor, sigma: float = 2.0) -> Tensor:
     """Smooth codes (T, L, D) over time with a Gaussian of ``sigma`` frames, padding with the end values."""
     smooth = gaussian_filter1d(codes.detach().double().cpu().numpy(), sigma, axis=0, mode="nearest")
     return torch.from_numpy(smooth).to(codes)

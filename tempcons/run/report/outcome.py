@@ -9,6 +9,7 @@ from typing import Any
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.machine import environment
 from tempcons.base.runtime.new_files import all_or_nothing
+from tempcons.consistency.edited_video import STAGES
 from tempcons.consistency.method import Outcome, unwrapped
 from tempcons.consistency.result_file import StoredResult, write_results
 from tempcons.networks.module_generator import ModuleGenerator
@@ -18,7 +19,6 @@ from tempcons.run.metrics.crops import metric_conditions
 from tempcons.run.metrics.table import COLUMNS
 from tempcons.run.report.page import data_url
 from tempcons.run.report.report import Run, table, write_report
-from tempcons.run.report.summary import STAGES
 from tempcons.video.clip import FOLDER_FPS
 from tempcons.video.labels import side_by_side
 from tempcons.video.write import VideoSettings, write_video
@@ -55,7 +55,7 @@ def report_of(outcome: Outcome, name: str, fps: float = FOLDER_FPS, **manifest: 
 def write_outcome(folder: Path, outcome: Outcome, report: Run) -> dict[str, Path]:
     """Write the report, the curves and the result into a folder, and return the videos and images by name."""
     direct, last, frame_ids = outcome.direct, outcome.last, outcome.direct.frame_ids.tolist()
-    result = StoredResult("codes", last.codes, unwrapped(last.generator), frame_ids, outcome.metrics)
+    result = StoredResult("codes", last.codes, unwrapped(last.generator), frame_ids, outcome.metrics, outcome.flows)
     with all_or_nothing(folder):
         write_curves(folder, outcome.curve, outcome.epochs)
         published = outcome.settings["family"]["generator"]

@@ -26,6 +26,7 @@ TITLES = {
     "direct": "direct edit",
     "phase1": "after phase 1",
     "phase2": "after phase 2",
+    "moved": "after the motion step",
     "dvp": "Deep Video Prior",
     "wplus": "per-frame code optimisation",
 }

@@ -16,7 +16,7 @@ from torchvision.utils import flow_to_image, make_grid
 from tempcons.base.cache import write_json
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.machine import environment
-from tempcons.consistency.edited_video import Rendering
+from tempcons.consistency.edited_video import MOVED, Rendering
 from tempcons.consistency.mask_images import PairMasks, load_masks
 from tempcons.consistency.metrics.evaluate import VideoMetrics, with_reduction
 from tempcons.faces.edited_crops import EditedCrops
@@ -55,7 +55,7 @@ class StepResults:
 
     person: Person
     edited: EditedCrops  # the frames of the videos
-    phases: Mapping[str, Rendering]  # each phase's result by its name, in order
+    phases: Mapping[str, Rendering]  # the results of the phases and the motion step by name, in order
     videos: Mapping[str, Frames]  # aligned frames of baselines, direct edit and phases, the result last
     metrics: Mapping[str, VideoMetrics]  # the metrics of the videos and of the controls
     measured: int  # the number of measured frames, which in a long clip are only a sample
@@ -122,7 +122,7 @@ def collect_report(config: Config, steps: StepResults, composited: Mapping[Path,
         manifest=provenance(config, steps.person.clip, context),
         settings=config.composed,
         slice_row=config.metrics.slice_row,
-        masks={name: load_masks(phase.folder) for name, phase in steps.phases.items()},
+        masks={name: load_masks(phase.folder) for name, phase in steps.phases.items() if name != MOVED},
         full=composited,
         are_references=len(steps.edited.frame_ids) <= last - first,
     )

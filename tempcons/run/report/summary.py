@@ -1,12 +1,12 @@
 """The last screen of a run: the few numbers that say what the phases gained, and what that cost."""
 
+from tempcons.consistency.edited_video import MOVED, STAGES
 from tempcons.consistency.metrics.ewarp import safe_ratio
 from tempcons.run.metrics.columns import columns_of
 from tempcons.run.metrics.identity import IDENTITY
 from tempcons.run.metrics.table import format_change, print_table
 from tempcons.run.report.report import Run
 
-STAGES = ("direct", "phase1", "phase2")
 GAINS = {"e_warp": "along the video's own motion", "e_warp_lai2018": "along the source's motion"}
 COSTS = {"sharpness": "fine detail", "coarse_detail": "coarse detail", "motion": "amount of motion"}
 
@@ -24,6 +24,9 @@ def print_metrics(run: Run) -> None:
     print(f"\n{run.title}: changes from the frame-by-frame edit\n\nflicker (lower is better)")
     for key, label in GAINS.items():
         _print_change(label, key, result.get(key), direct.get(key))
+        if MOVED in rows:
+            phase = list(run.videos)[-2]
+            _print_change("  before the motion step", f"{phase}/{key}", rows[phase].get(key), direct.get(key))
     if run.full:
         _print_change(
             "in the delivered video", "flicker_1", *(run.face[name]["flicker_1"] for name in ("result", "direct"))

@@ -10,10 +10,9 @@ from tempcons.base.runtime.new_files import all_or_nothing
 from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.base.settings.help import program
-from tempcons.consistency.edited_video import Rendering
+from tempcons.consistency.edited_video import MOVED
 from tempcons.consistency.method import unwrapped
 from tempcons.consistency.result_file import StoredResult, write_results
-from tempcons.networks.generator import FaceGenerator
 from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.report.report import Run, provenance, write_report
 from tempcons.run.report.summary import print_metrics
@@ -66,7 +65,7 @@ def save_report(
         manifest = {**provenance(job.config, job.clip, job.context), "settings": job.config.composed}
         write_json(job.folder / "manifest.json", manifest)
         return dict(files)
-    phase_folders = {name: phase.folder for name, phase in edits[0].references.phases.items()}
+    phase_folders = {name: phase.folder for name, phase in edits[0].references.phases.items() if name != MOVED}
     original, device = unwrapped(job.context.family.generator), job.context.family.device
     with all_or_nothing(job.folder):
         job.run_log.log_epochs(phase_folders, job.context.cache.reused)
@@ -82,14 +81,10 @@ def stored_results(report: Run, edits: Sequence[PersonResult]) -> list[StoredRes
     for config, _, references, composited in edits:
         for name, rendered in composited.rendered if composited else [(config.edit.name, references)]:
             last, metrics = rendered.last, report.logged if rendered is edits[0].references else {}
-            frame_ids, late = rendered.edited.frame_ids.tolist(), _flow_fields(last) - _flow_fields(rendered.edited)
-            results.append(StoredResult(name, last.codes, unwrapped(last.generator), frame_ids, metrics, late))
+            frame_ids = rendered.edited.frame_ids.tolist()
+            flows = None if last.flows is None else last.generator.own_flows(last.flows)
+            results.append(StoredResult(name, last.codes, unwrapped(last.generator), frame_ids, metrics, flows))
     return results
-
-
-def _flow_fields(rendering: Rendering) -> int:
-    generator = rendering.generator
-    return len(generator.motion) if isinstance(generator, FaceGenerator) and generator.motion is not None else 0
 
 
 def print_summary(report: Run | None, files: Mapping[str, Path], job: Job) -> None:

@@ -2,6 +2,7 @@
 
 import logging
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
@@ -12,7 +13,7 @@ from tempcons.editing.inversion.latents import Latents
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
-from tempcons.run.baselines.controls import controls, target_control
+from tempcons.run.baselines.controls import controls
 from tempcons.run.config import Config
 from tempcons.run.metrics.crops import cached_measurements
 from tempcons.run.metrics.drift import generator_drift
@@ -46,26 +47,28 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
     geometry = person.geometry.select(np.searchsorted(person.aligned.frame_ids, whole.edited.frame_ids))
     indices = measured_indices(whole.edited, geometry, config)
     measurements = whole.measurements or cached_measurements(whole.edited, context, indices)
-    edited, phases, _ = measured_part(whole, indices)
+    edited, phases = measured_part(whole, indices)[:2]
     geometry, evaluator = geometry.select(indices), measurements.evaluator
     videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
     baselines = run_baselines(config, edited, geometry, person.latents, context.without_logging())
     measured = {**videos, **baselines}
     if config.metrics.controls:
-        measured |= controls(edited, context) | (target_control(edited, config.recipe, context) if phases else {})
+        measured |= controls(edited, config.recipe if phases else None, context)
     metrics = measurements.table(measured)
     if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on reference frames
         metrics = with_kept_motion(metrics, measured, geometry, evaluator.neighbours, edited.aligned, context.cache)
     for name, phase in whole.phases.items():
         metrics[name].summary["code_distance"] = code_distance(edited.generator, whole.edited.codes, phase.codes)
     if "phase2" in phases:
-        metrics["phase2"].summary["drift"] = generator_drift(edited, phases["phase2"], context)
+        drift = generator_drift(edited, phases["phase2"], context)
+        for name in phases.keys() - {"phase1"}:
+            metrics[name].summary["drift"] = drift
     if job.face_network is not None:
         device = context.family.device
         metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, job.face_network, device)
     if evaluator.gaps:  # a sample is no video to watch
         log.info("metrics: of a sample of %d frames; metrics=all measures all, and writes phase1.mp4", len(indices))
-        videos = {"direct": whole.edited.frames, "phase2": whole.last.frames}
+        videos = {"direct": whole.edited.frames, list(phases)[-1]: whole.last.frames}
         metrics = {name: row.on_frames(whole.edited.frame_ids.tolist()) for name, row in metrics.items()}
         return StepResults(person, whole.edited, phases, videos, metrics, len(indices))
     return StepResults(person, edited, phases, {**baselines, **videos}, metrics, len(indices))
@@ -87,6 +90,6 @@ def run_baselines(
     videos = {name: method.frames(edited, latents, config.recipe, context) for name, method in config.baselines.items()}
     if config.compare is not None:
         phase = "both" if config.phase == "direct" else config.phase
-        compared = run_recipe(phase, edited, geometry, config.compare, config, context)
+        compared = run_recipe(phase, replace(edited, unedited=None), geometry, config.compare, config, context)
         videos[f"recipe_{config.compare.recipe}"] = compared.last.frames
     return videos

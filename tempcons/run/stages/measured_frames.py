@@ -1,4 +1,4 @@
-"""The frames that a run's report measures. Phase 1 renders only these, since phase 2 needs nothing but its codes."""
+"""The frames that a run's report measures."""
 
 import numpy as np
 
@@ -38,8 +38,8 @@ def measured_indices(edited: EditedCrops, geometry: Geometry, config: Config) ->
 
 
 def measured_part(rendered: PhaseResults, indices: np.ndarray) -> PhaseResults:
-    """Restrict reference frames to their :func:`measured_indices`. The frames of phase 1 are restricted already."""
+    """Restrict reference frames to their :func:`measured_indices`."""
     if len(indices) == len(rendered.edited.frame_ids):
         return rendered
-    phases = {name: phase.select(indices) if name == "phase2" else phase for name, phase in rendered.phases.items()}
+    phases = {name: phase.select(indices) for name, phase in rendered.phases.items()}
     return PhaseResults(rendered.edited.excerpt(indices), phases)

@@ -1,13 +1,12 @@
-"""The phases on a face, with what a recipe does around them: choosing anchors, and fitting the motion again."""
+"""The phases on a face, with the anchors that a recipe chooses for them."""
 
 from dataclasses import replace
 
 import numpy as np
 
 from tempcons.compositing.reference_frames import FRONTAL_SINE, frame_quality
-from tempcons.consistency.edited_video import anchor_windows
+from tempcons.consistency.edited_video import MOVED, anchor_windows
 from tempcons.consistency.settings import Recipe
-from tempcons.consistency.sharpness_guard import report_later_blur
 from tempcons.faces import mesh
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
@@ -16,7 +15,6 @@ from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.config import Config
 from tempcons.run.person import PhaseResults
 from tempcons.run.stages.measured_frames import measured_indices
-from tempcons.run.stages.reference_frames import source_motion
 
 
 def run_recipe(
@@ -26,11 +24,10 @@ def run_recipe(
     edited = with_anchors(edited, geometry, recipe, config)
     phases = CachedPhases.of(edited, recipe, context, measured_indices(edited, geometry, config))
     results = phases.run(phase)
-    if recipe.refit_motion and "phase2" in results and edited.domain == "out" and edited.displacement is not None:
-        results["phase2"] = source_motion(geometry, config, context).for_phase(results["phase2"])
-        phases.extend_curve("phase2", "after_refit", results["phase2"].frames)
-        report_later_blur("the second fit of the motion", results["phase2"].frames, edited.frames, recipe.min_sharpness)
-    return PhaseResults(edited, results, phases.measurements)
+    before = edited.unedited
+    if MOVED in results and before is not None and edited.domain == "in":  # its layer holds the difference of the two
+        before = phases.restore_motion(before)
+    return PhaseResults(edited, results, phases.measurements, before)
 
 
 def with_anchors(edited: EditedCrops, geometry: Geometry, recipe: Recipe, config: Config) -> EditedCrops:

@@ -12,7 +12,6 @@ from tempcons.compositing.replacement.regions import dilated, occlusion_mask
 from tempcons.compositing.settings import LayerSpec
 from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import edit
-from tempcons.editing.residual_motion import GRID, SourceMotion, free_entries
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.opening_masks import OpeningMasks
@@ -24,6 +23,7 @@ from tempcons.run.person import Person
 DRAFT_SPACING = 3.0  # factor on the reference frame spacing of a draft's replacement layer
 # The margin around an occluder, and the blur of that margin's edge, as fractions of the crop's side.
 HAND_MARGIN, HAND_FEATHER = 0.05, 0.03
+GRID = 64  # the side in px of the occluders' masks
 
 
 def reference_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:
@@ -56,32 +56,17 @@ def direct_edit(
     """
     references = person.select(indices)
     is_whole = config.renders_every_frame and len(indices) == len(person.geometry) and not config.draft
-    follows_source = is_whole and config.residual_motion > 0 and free_entries(person.latents.generator) > 0
-    with_unedited = for_layer or (follows_source and edit_config.domain == "in")
     edited = edit(
-        references.latents,
-        references.inverted,
-        edit_config,
-        context,
-        config.anchor,
-        config.anchor_window,
-        with_unedited,
+        references.latents, references.inverted, edit_config, context, config.anchor, config.anchor_window, for_layer
     )
-    if follows_source:
-        edited = source_motion(references.geometry, config, context).for_direct_edit(edited)
+    edited = replace(edited, domain=config.domain, has_gaps=not is_whole)
     if config.phase == "direct":
-        return replace(edited, domain=config.domain)
+        return edited
     openings = measure_openings(references.geometry)
-    shows_openings = edited.domain == "out" or is_whole or replaces_face
-    edited = replace(edited, domain=config.domain, rarity=opening_rarity(openings))
-    if not shows_openings:
+    edited = replace(edited, rarity=opening_rarity(openings))
+    if not (edit_config.domain == "out" or is_whole or replaces_face):  # it shows the source's eyes and mouth
         return edited
     return replace(edited, masks=OpeningMasks(openings, torch.from_numpy(uncovered_masks(references.geometry))))
-
-
-def source_motion(geometry: Geometry, config: Config, context: Context) -> SourceMotion:
-    """Return what gives renderings of all frames the motion of their source."""
-    return SourceMotion(geometry.aligned, uncovered_masks(geometry), config.residual_motion, context.cache)
 
 
 def uncovered_masks(geometry: Geometry) -> np.ndarray:

@@ -11,7 +11,7 @@ COSTS = ("lpips", "drift", "sharpness", "coarse_detail", "motion", "followed")
 METRICS = (*ERRORS, "e_warp_reduction", "e_warp_lai2018_reduction", *COSTS, "blinks")
 SETTINGS = ("lambda_r", "alpha", "seed")
 BARS = {f"{name} before and after": [f"{stage}/{error}" for stage in STAGES] for error, name in ERRORS.items()} | {
-    f"reduction of {name} in percent": [f"phase1/{error}_reduction", f"phase2/{error}_reduction"]
+    f"reduction of {name} in percent": [f"{stage}/{error}_reduction" for stage in STAGES if stage != "direct"]
     for error, name in ERRORS.items()
 }
 MEDIA = ("side_by_side", "slices", "masks_phase1", "masks_phase2")

@@ -101,7 +101,9 @@ def _draw_error(axes: Axes, points: pd.DataFrame, error: str, line_style: str) -
         axes.scatter(jobs.distance, jobs[error], facecolors=fill_colours, edgecolors=colour, zorder=2)
         for index, job in jobs.iterrows():
             axes.annotate(f"{index + 1}", (job.distance, job[error]), (5, 5), textcoords="offset points")
-    others = points[~points.is_result & (points.method != "phase1")].drop_duplicates(["method", "distance", error])
+    others = points[~points.is_result & ~points.method.isin(["phase1", "phase2"])].drop_duplicates(
+        ["method", "distance", error]
+    )
     for marker, (method, rows) in zip(MARKERS, others.groupby("method", sort=False), strict=False):
         label = escape_math(title_of(str(method)))
         axes.scatter(rows.distance, rows[error], color="gray", marker=marker, label=label)

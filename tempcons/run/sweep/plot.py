@@ -37,7 +37,7 @@ CURVES = {
 }
 # Jobs of releases without validation have these curves instead, which aren't on the scale of the table.
 ESTIMATES = {"estimate/e_warp": "E_warp, estimated on two pairs", "estimate/lpips": "LPIPS, a low estimate"}
-STAGES = {"direct": "direct edit", "phase1": "phase 1", "phase2": "phase 2"}
+STAGES = {"direct": "direct edit", "phase1": "phase 1", "phase2": "phase 2", "moved": "motion"}
 ERROR_BARS = "The bars show the mean ± the standard deviation over the seeds."
 MAX_LEGEND = 12  # a plot with more lines than this has no legend
 COLUMNS = 4  # small panels in a row

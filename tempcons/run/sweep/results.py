@@ -160,7 +160,7 @@ def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
         job_info |= {"edit": Path(codes).stem, "clip": codes}
     document = json.loads((run / METRICS).read_text(encoding="utf-8"))
     methods = {**document, **document.get("controls", {})}
-    result = next(name for name in ("phase2", "phase1", "direct") if name in methods)
+    result = next(name for name in ("moved", "phase2", "phase1", "direct") if name in methods)
     for name, values in methods.items():
         if "e_warp" in values:
             second_flow_errors = [flow["e_warp"] for flow in values.get("second_flow", {}).values()]

@@ -59,7 +59,8 @@ def test_a_phase_depends_on_every_field_of_the_video(tmp_path):
         "scenes": (range(2), range(2, FRAMES)),
         "masks": OpeningMasks(edited.masks.openings + 1),
         "rarity": torch.arange(1.0, FRAMES + 1),
-        "displacement": torch.zeros(FRAMES, 1),
+        "flows": torch.zeros(FRAMES, 2, 4, 4),
+        "has_gaps": True,
     }
     assert changes.keys() == {field.name for field in fields(EditedVideo)} - {"folder"}
 

@@ -5,12 +5,13 @@ from dataclasses import replace
 import numpy as np
 import torch
 from small_family import small_context
-from tiny import FRAMES, tiny_edited
+from tiny import FRAMES, tiny_edited, tiny_recipe
 from torch import Tensor
 
 from tempcons.base.frames import Frames, to_frames
 from tempcons.networks.flow import DISFlow
 from tempcons.run.baselines.controls import controls, flow_warped_mean, smooth_codes
+from tempcons.run.cached_phases import CachedPhases
 
 
 class PairFlow:
@@ -31,8 +32,8 @@ def test_smoothing_is_a_gaussian_over_time_only():
     codes = torch.zeros(21, 2, 3)
     codes[10, 1, 2] = 1
     smooth = smooth_codes(codes)
-    expected = torch.exp(-0.5 * torch.arange(-4.0, 5.0) ** 2)
-    torch.testing.assert_close(smooth[6:15, 1, 2], expected / expected.sum(), rtol=1e-4, atol=1e-6)
+    expected = torch.exp(-0.5 * (torch.arange(-8.0, 9.0) / 2) ** 2)
+    torch.testing.assert_close(smooth[2:19, 1, 2], expected / expected.sum(), rtol=1e-4, atol=1e-6)
     assert smooth[:, 0].abs().max() == 0
     torch.testing.assert_close(smooth_codes(torch.ones(6, 2, 3)), torch.ones(6, 2, 3))
 
@@ -63,8 +64,17 @@ def test_mean_reduces_noise():
 def test_scenes_are_processed_separately(tmp_path):
     one = tiny_edited()
     two = replace(one, scenes=(range(2), range(2, FRAMES)), folder=tmp_path / "two")
-    together, apart = (controls(edited, small_context(tmp_path)) for edited in (one, two))
+    together, apart = (controls(edited, None, small_context(tmp_path)) for edited in (one, two))
     for name in ("smoothed_codes", "flow_warped_mean"):
         assert len(apart[name]) == FRAMES
         assert not np.array_equal(apart[name].array[1], together[name].array[1])
         assert np.array_equal(apart[name].array[4], together[name].array[4]) == (name == "flow_warped_mean")
+
+
+def test_the_controls_get_the_warp_that_the_result_gets(tmp_path):
+    edited, context, recipe = tiny_edited(), small_context(tmp_path), tiny_recipe(residual_motion=True)
+    plain, warped = controls(edited, replace(recipe, residual_motion=False), context), controls(edited, recipe, context)
+    assert warped.keys() - plain.keys() == {"warp_alone"} and warped.pop("source_alone") is edited.aligned
+    for name, frames in warped.items():
+        before = plain.get(name, edited.frames)
+        assert frames.digest == CachedPhases.of(edited, recipe, context).moved(before)[0].digest != before.digest

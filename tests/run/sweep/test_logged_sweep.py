@@ -88,16 +88,17 @@ def test_the_last_line_after_the_crops_makes_the_whole_video(quick, tmp_path, ca
     assert (folder / "full.mp4").exists() and "full" in run.history[-1]
 
 
-def test_a_styles_curves_and_last_screen_show_the_result_after_the_refit(quick, tmp_path, capsys):
+def test_a_styles_curves_and_last_screen_show_the_result_after_the_motion_step(quick, tmp_path, capsys):
     ended = train([*quick, "edit=nada_zombie", "phase1.steps=1", "phase2.steps=2", "min_sharpness=0"], capsys, tmp_path)
     folder = tmp_path / "outputs" / "latest"
     last, summary = pd.read_csv(folder / "curves.csv").iloc[-1], read_run(folder).summary
     assert last["val/after_refit"] == 1
     for name in ("e_warp", "e_warp_lai2018", "lpips", "sharpness"):  # this clip is so short that all pairs are sampled
         assert last[f"val/{name}"] == pytest.approx(summary[name], rel=1e-4)
-    shown = {key: int(percent) for percent, key in re.findall(r"(\S+)%   (\w+)", ended.out)}
-    assert list(shown) == ["e_warp", "e_warp_lai2018", "sharpness", "coarse_detail", "motion"]
-    assert shown["e_warp_lai2018"] == -round(summary["e_warp_lai2018_reduction"])
+    shown = {key: int(percent) for percent, key in re.findall(r"(\S+)%   (\S+)", ended.out)}
+    errors = ["e_warp", "phase2/e_warp", "e_warp_lai2018", "phase2/e_warp_lai2018"]
+    assert list(shown) == [*errors, "sharpness", "coarse_detail", "motion"]
+    assert [shown[name] for name in errors] == [-round(summary[f"{name}_reduction"]) for name in errors]
 
 
 def test_variables_of_wandb_apply_unless_a_setting_is_given(quick, tmp_path, capsys, monkeypatch):

@@ -1,7 +1,6 @@
-"""A warp at a generator's output, which gives its frames the motion that the codes miss.
+"""Warps images by coarse flows with little blur, for results that people watch. :mod:`.warp` serves the losses.
 
-A clip has K flow fields (K, 2, G, G), in fractions of the image's side. A frame's flow is their sum, weighted by the
-last K entries of its code. :mod:`tempcons.editing.residual_motion` fits both.
+The flows are (B, 2, G, G), x first, in fractions of the image's width and height. They are stretched over the image.
 """
 
 import math
@@ -18,38 +17,37 @@ CELLS = 32  # windows are rendered on this grid, as PyTorch keeps megabytes of k
 MARGIN = LANCZOS_TAPS + 1  # the distance in px up to which the interpolation reads around a position
 
 
-def warp_images(images: Tensor, fields: Tensor | None, weights: Tensor) -> Tensor:
-    """Warp full images (B, 3, S, S); see :func:`render_warped`."""
-    whole = slice(None), slice(None)
-    return render_warped(lambda *window: images[(..., *window)], fields, weights, whole, images.shape[-1])
+def warp_images(images: Tensor, flows: Tensor | None) -> Tensor:
+    """Warp full images (B, 3, H, W); see :func:`render_warped`."""
+    whole, size = (slice(None), slice(None)), (images.shape[-2], images.shape[-1])
+    return render_warped(lambda *window: images[(..., *window)], flows, whole, size)
 
 
 def render_warped(
-    render: Callable[[slice, slice], Tensor], fields: Tensor | None, weights: Tensor, window: Window, size: int
+    render: Callable[[slice, slice], Tensor], flows: Tensor | None, window: Window, size: tuple[int, int]
 ) -> Tensor:
-    """Render a window (B, 3, h, w) of images that are warped by their flow. The flow gets no gradient.
+    """Render a window (B, 3, h, w) of images that are warped by their flows.
 
     Args:
         render: renders rows and columns of the images before the warp.
-        fields: the clip's flow fields; None for no warp.
-        weights: (B, K or more) the last row of the codes.
-        size: side of the full images in px.
+        flows: None for no warp.
+        size: height and width of the full images in px.
     """
-    if fields is None:
+    if flows is None:
         return render(*window)
-    window = slice(*window[0].indices(size)[:2]), slice(*window[1].indices(size)[:2])
-    with torch.autocast(weights.device.type, enabled=False):
-        coarse = torch.tensordot(weights.detach()[:, -len(fields) :].float(), fields, dims=1)
-        flow = size * F.interpolate(coarse, size, mode="bilinear")[(..., *window)]
-    reach = MARGIN + math.ceil(flow.abs().nan_to_num(0, 0, 0).max().item())
-    rows, columns = (_widened(part, reach, size) for part in window)
+    window = slice(*window[0].indices(size[0])[:2]), slice(*window[1].indices(size[1])[:2])
+    with torch.autocast(flows.device.type, enabled=False):
+        across, down = F.interpolate(flows.float(), size, mode="bilinear")[(..., *window)].unbind(1)
+    across, down = size[1] * across, size[0] * down
+    reach = MARGIN + math.ceil(across.abs().maximum(down.abs()).nan_to_num(0, 0, 0).max().item())
+    rows, columns = (_widened(part, reach, side) for part, side in zip(window, size, strict=True))
     images = render(rows, columns)
-    with torch.autocast(weights.device.type, enabled=False):
+    with torch.autocast(flows.device.type, enabled=False):
         y, x = (
-            torch.arange(part.start - outer.start, part.stop - outer.start, device=weights.device)
+            torch.arange(part.start - outer.start, part.stop - outer.start, device=flows.device)
             for part, outer in zip(window, (rows, columns), strict=True)
         )
-        return _resample(images.float(), x + flow[:, 0], y[:, None] + flow[:, 1])
+        return _resample(images.float(), x + across, y[:, None] + down)
 
 
 def _widened(part: slice, reach: int, size: int) -> slice:
