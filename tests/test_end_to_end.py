@@ -100,7 +100,9 @@ def test_every_phase_in_both_domains(base, phase, edit):
     assert [name for name in metrics if name.startswith("phase")] == VIDEOS[phase]
     rendered = metrics["conditions"]["frames"]
     assert rendered == FRAMES  # the clip is so short that all its frames are reference frames
-    for name in ["direct", *VIDEOS[phase]]:
+    is_moved = phase != "direct" and (phase != "full" or edit == "nada_sketch")  # reference frames aren't moved
+    assert ("moved" in metrics) == is_moved
+    for name in ["direct", *VIDEOS[phase], *["moved"] * is_moved]:
         assert all(math.isfinite(metrics[name][key]) for key in ("e_warp", "distance", "sharpness"))
         assert (metrics[name]["distance"] > 0) == (name != "direct")
         assert count_frames_and_audio(folder / f"{name}.mp4") == (rendered, 0)
@@ -112,14 +114,15 @@ def test_every_phase_in_both_domains(base, phase, edit):
 @pytest.mark.parametrize("edit", ["smile", "nada_sketch"])
 def test_a_result_loads_without_the_cache(base, edit, request):
     folder, cache = base.run(f"{edit}_stored", f"edit={edit}", "phase=both"), base.folder / "cache"
-    stages = [step for step in read(folder, "manifest.json")["steps"] if step["step"] in ("phase2", "warped")]
-    rendered = np.load(Path(stages[-1]["path"], "frames.npy"))  # the frames of phase2.mp4, before they are encoded
+    stages = [step for step in read(folder, "manifest.json")["steps"] if step["step"] in ("phase2", "motion")]
+    rendered, moved = (np.load(Path(stage["path"], "frames.npy")) for stage in stages)  # before they are encoded
     request.addfinalizer(partial(cache.rename(cache.with_name("moved")).rename, cache))
     result = tempcons.load(folder)
     assert np.abs(to_frames(result.frames) - rendered.astype(int)).max() <= 1
+    assert np.abs(to_frames(result.moved_frames) - moved.astype(int)).max() <= 2 and not np.array_equal(rendered, moved)
     assert result.frames[:1].equal(result.generator(result.codes[:1]).clamp(-1, 1))
     assert result.frame_ids == list(range(FRAMES))
-    assert result.metrics["e_warp"] == read(folder, "metrics.json")["phase2"]["e_warp"]
+    assert result.metrics["e_warp"] == read(folder, "metrics.json")["moved"]["e_warp"]
 
 
 def test_each_layer_of_a_stack_loads(base):
@@ -278,6 +281,7 @@ def test_controls_do_not_change_the_result(base):
     folder = base.run("controlled", "edit=surprised", "metrics.controls=true")
     computed = {step["step"] for step in read(folder, "manifest.json")["steps"] if not step["reused"]}
     assert computed == {"controls", "metrics"}
+    assert read(folder, "metrics.json")["controls"]["target_alone"]["distance"] > 0  # reference frames have a target
     assert read(folder, "metrics.json") | {"controls": {}} == plain
 
 
@@ -286,8 +290,8 @@ def test_other_recipes_and_methods_are_measured_too(base):
     quick = ("compare.phase1.epochs=1", "compare.phase2.epochs=1")
     metrics = read(base.run("others", "phase=both", "metrics.controls=true", *others, *quick), "metrics.json")
     assert {"direct", "phase1", "phase2", "recipe_paper", "wplus", "dvp"} <= set(metrics)
-    assert set(metrics["controls"]) == {"smoothed_codes", "flow_warped_mean", "target_alone", "source_alone"}
-    assert 0 < metrics["controls"]["target_alone"]["e_warp"] < metrics["direct"]["e_warp"]
+    assert set(metrics["controls"]) == {"smoothed_codes", "flow_warped_mean", "warp_alone", "source_alone"}
+    assert metrics["controls"]["warp_alone"]["distance"] > 0
 
 
 def test_the_command_line_runs_the_pipeline_and_logs_offline(base, tmp_path, capsys):

@@ -138,6 +138,20 @@ def test_out_of_domain(base):
     tuned = load_file(steps["phase2"] / "generator.safetensors")
     assert "conv1.conv.weight" in tuned
     assert not [name for name in tuned if name.startswith(("style.", "convs.7.", "to_rgbs.3."))]
+    assert "moved" not in metrics, "the paper's recipe has no motion step"
+
+
+@pytest.mark.gpu
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "settings",
+    ["recipe=tempcons edit=nada_elf inversion=restyle_psp", "residual_motion=true inversion=e4e stitch=tuned"],
+)
+def test_the_motion_step_reaches_the_delivered_video(base, settings):
+    tuning = ["stitch.tuning.steps=1"] * ("tuned" in settings)
+    metrics, steps, _ = run(base, "moved", *settings.split(), *tuning)
+    assert "motion" in steps and metrics["moved"]["distance"] != metrics["phase2"]["distance"]
+    assert math.isfinite(metrics["full_frames"]["result"]["change"])
 
 
 @pytest.mark.gpu

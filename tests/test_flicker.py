@@ -61,10 +61,10 @@ def run(tmp_path_factory) -> Iterator[Callable[..., Scores]]:
     """Runs both phases with some settings, and returns the result's scores as fractions of the direct edit's."""
     folder = tmp_path_factory.mktemp("flicker")
 
-    def relative_scores(recipe: str, *settings: str) -> Scores:
+    def relative_scores(recipe: str, *settings: str, last: str = "phase2") -> Scores:
         output = f"output.root={folder}/outputs", f"output.cache={folder}/cache"
         result = tempcons.edit(demo_clip(), *CLIP, *SETTINGS, *output, f"recipe={recipe}", *RECIPES[recipe], *settings)
-        direct, final = (score(read_all(result.folder / f"{name}.mp4")) for name in ("direct", "phase2"))
+        direct, final = (score(read_all(result.folder / f"{name}.mp4")) for name in ("direct", last))
         return Scores(*np.divide(final, direct).tolist())
 
     with pytest.MonkeyPatch.context() as patch:  # two parts of the report, which the scores don't read
@@ -75,7 +75,7 @@ def run(tmp_path_factory) -> Iterator[Callable[..., Scores]]:
 
 @pytest.mark.parametrize("recipe", [pytest.param("tempcons", marks=pytest.mark.journey), "paper"])
 def test_the_phases_lower_flicker_and_keep_sharpness_and_motion(run, recipe):
-    scores = run(recipe)
+    scores = run(recipe, last="moved" if recipe == "tempcons" else "phase2")
     assert scores.e_warp < MAX_E_WARP and scores.sharpness > MIN_SHARPNESS and scores.motion > MIN_MOTION
 
 

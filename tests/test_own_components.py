@@ -61,7 +61,7 @@ def test_a_run_uses_them_all_and_every_logger_gets_the_same(folder, train):
     [events] = (folder / "run" / "tensorboard").glob("events.*")
     for logged in (pd.read_csv(folder / "run" / "csv" / "metrics.csv"), scalars(events)):
         assert logged["train/loss"].dropna().tolist() == pytest.approx(curves["train/loss"].dropna().tolist())
-        assert logged["e_warp"].dropna().tolist() == pytest.approx([metrics["phase2"]["e_warp"]])
+        assert logged["e_warp"].dropna().tolist() == pytest.approx([metrics["moved"]["e_warp"]])
         assert [logged[f"phase{phase}-weight_norm"].count() for phase in (1, 2)] == [2, 1]
 
     refused = train(folder, "repeat run", code=1)

@@ -51,9 +51,12 @@ def test_a_saved_result_has_a_runs_files_and_loads_exactly(saved, tmp_path):
     assert not loaded.generator[2].weight.equal(generator[2].weight) and generator[2].weight.equal(before["2.weight"])
 
 
-@pytest.mark.parametrize("name", ["own", pytest.param("run", marks=pytest.mark.slow)])
-def test_a_result_of_an_earlier_release_renders_its_frames(name):
-    if not (folder := ROOT.parent / "shared" / "stored" / "7295b76" / name).is_dir():
+@pytest.mark.parametrize(
+    ("release", "name"),
+    [("7295b76", "own"), *(pytest.param(commit, "run", marks=pytest.mark.slow) for commit in ("7295b76", "247d25e"))],
+)
+def test_a_result_of_an_earlier_release_renders_its_frames(release, name):
+    if not (folder := ROOT.parent / "shared" / "stored" / release / name).is_dir():
         pytest.skip(f"no {folder}")
     decoders = runpy.run_path(folder.parents[2] / "data" / "inputs" / "own_data" / "codes" / "decoders.py")
     result = tempcons.load(folder, decoders["Decoder"]() if name == "own" else None)

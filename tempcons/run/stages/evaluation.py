@@ -68,7 +68,8 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
         metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, job.face_network, device)
     if evaluator.gaps:  # a sample is no video to watch
         log.info("metrics: of a sample of %d frames; metrics=all measures all, and writes phase1.mp4", len(indices))
-        videos = {"direct": whole.edited.frames, list(phases)[-1]: whole.last.frames}
+        videos = {"direct": whole.edited.frames}
+        videos |= {name: stage.frames for name, stage in whole.phases.items() if name != "phase1"}
         metrics = {name: row.on_frames(whole.edited.frame_ids.tolist()) for name, row in metrics.items()}
         return StepResults(person, whole.edited, phases, videos, metrics, len(indices))
     return StepResults(person, edited, phases, {**baselines, **videos}, metrics, len(indices))

@@ -45,18 +45,18 @@ def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
     for name, job in jobs.iterrows():
         run, metrics = read_run(sweep / name), metrics_of(sweep / name)
         assert (run.info.display_name, run.info.run_group) == (f"lambda_r={job.lambda_r},alpha={job.alpha}", "s")
-        for stage in ("direct", "phase1", "phase2"):
+        for stage in ("direct", "phase1", "phase2", "moved"):
             assert run.summary[f"{stage}/e_warp"] == metrics[stage]["e_warp"]
-        before, after = metrics["direct"]["e_warp"], metrics["phase2"]["e_warp"]
+        before, after = metrics["direct"]["e_warp"], metrics["moved"]["e_warp"]
         assert run.summary["e_warp"] == after
         assert run.summary["e_warp_reduction"] == pytest.approx(100 * (before - after) / before)
-        assert run.summary["lpips"] == run.summary["distance"] == metrics["phase2"]["distance"] > 0
+        assert run.summary["lpips"] == run.summary["distance"] == metrics["moved"]["distance"] > 0
         assert run.summary["drift"] == metrics["phase2"]["drift"] > 0
 
         history = pd.DataFrame(run.history)
         assert history.dropna(subset="train/loss").step.tolist() == list(range(14))
         estimates = history.dropna(subset=["estimate/e_warp", "estimate/lpips"])
-        assert estimates.groupby("train/phase").step.agg(list).to_dict() == {1: [0, 4, 8], 2: [8, 10, 12, 14]}
+        assert estimates.groupby("train/phase").step.agg(list).to_dict() == {1: [0, 4, 8], 2: [8, 10, 12, 14, 15]}
         assert estimates["estimate/lpips"].iloc[0] == pytest.approx(0, abs=1e-5), "before the first step"
         curve = history[history["train/phase"] == 1][["step", *CURVES]].reset_index(drop=True)
         assert curve.equals(first_phase.setdefault(job.alpha, curve)), "the second job has phase 1 from the cache"
