@@ -14,7 +14,7 @@ from tiny_assets import random_weights
 from tempcons.commands import sweep
 
 PAGE = (ROOT / "docs" / "tutorial.md").read_text(encoding="utf-8").replace("\\\n", "")
-TINY = "clip.num_frames=2 inversion=encoder residual_motion=0 phase1.steps=1 phase2.steps=2 metrics.every_epochs=0"
+TINY = "clip.num_frames=2 inversion=encoder phase1.steps=1 phase2.steps=2 metrics.every_epochs=0"
 
 
 def commands(program: str) -> list[list[str]]:

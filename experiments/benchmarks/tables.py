@@ -242,7 +242,13 @@ TABLES = (
     Table("steady", steady_jobs, partial(as_measured, "clip, video"), f"python -m {__package__}.compare_deflicker"),
     Table("scenes", scene_jobs, partial(as_measured, "clip, video"), f"python -m {__package__}.scenes"),
     Table("decoder", decoder_jobs, decoder_table, f"python -m {__package__}.decoder SOURCE EDIT"),
-    Table("runs", timed_run_jobs, partial(as_measured, "seconds", decimals=0), f"python -m {bench.__name__}"),
+    Table(
+        "runs",
+        timed_run_jobs,
+        partial(as_measured, "seconds", decimals=0),
+        f"python -m {bench.__name__}",
+        in_manual=False,
+    ),
     Table(
         "filters", timed_filter_jobs, partial(as_measured, "edit", decimals=1), f"python -m {bench.__name__} --apply"
     ),
