@@ -19,13 +19,13 @@ EDIT = "nada_sketch"  # as in make demo
 INVERSION = "inversion=encoder"  # each frame by itself, as in the paper; the default flickers too little to show here
 PHASES = {"frame by frame": "direct", "tempcons": "result"}  # captions of the videos in a run's report
 FRAMES = range(10, 34)  # he begins to smile
-COLUMNS = slice(140, 500)  # a square around the head
+FACE = slice(70, 310), slice(185, 425)  # a square, so close that the flicker shows
 TILE_PX, GAP_PX, CAPTION_PX, FRAME_MS = 240, 4, 24, 50
 
 
 def read_tiles(video: Path, frames: range, caption: str) -> np.ndarray:
     """Return the head in some frames of a video, as (T, TILE_PX + CAPTION_PX, TILE_PX + GAP_PX, 3) uint8."""
-    squares = (Image.fromarray(frame[:, COLUMNS]) for frame in read_pyav(probe(video), frames))
+    squares = (Image.fromarray(frame[FACE]) for frame in read_pyav(probe(video), frames))
     tiles = np.stack([np.asarray(square.resize((TILE_PX, TILE_PX), Image.Resampling.LANCZOS)) for square in squares])
     label = Image.new("RGB", (TILE_PX, CAPTION_PX), "white")
     ImageDraw.Draw(label).text((TILE_PX / 2, CAPTION_PX / 2), caption, "black", anchor="mm", font_size=16)
