@@ -65,7 +65,8 @@ class CachedPhases(Phases):
         settings = asdict(replace(self.recipe, losses={}))
         return {
             **self._video_key,
-            "target": self.target,  # with calm codes, it follows from the other entries
+            # With calm codes, phase 2's target follows from its codes.
+            "target": self.target_for(None) if phase == "phase1" else self.target,
             "recipe": {name: value for name, value in settings.items() if name not in (*unused, *NOT_IN_KEY)},
             "losses": component_key(losses_of_phase(self.recipe, phase)),
             "curve": {"validation": self.metrics_every, "gradients": self.log_gradients},  # cached with the result
