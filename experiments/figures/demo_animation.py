@@ -19,13 +19,16 @@ EDIT = "nada_sketch"  # as in make demo
 INVERSION = "inversion=encoder"  # each frame by itself, as in the paper; the default flickers too little to show here
 PHASES = {"frame by frame": "direct", "tempcons": "result"}  # captions of the videos in a run's report
 FRAMES = range(10, 34)  # he begins to smile
+COLUMNS = slice(140, 500)  # a square around the head
 FACE = slice(70, 310), slice(185, 425)  # a square, so close that the flicker shows
 TILE_PX, GAP_PX, CAPTION_PX, FRAME_MS = 240, 4, 24, 50
 
 
-def read_tiles(video: Path, frames: range, caption: str) -> np.ndarray:
-    """Return the head in some frames of a video, as (T, TILE_PX + CAPTION_PX, TILE_PX + GAP_PX, 3) uint8."""
-    squares = (Image.fromarray(frame[FACE]) for frame in read_pyav(probe(video), frames))
+def read_tiles(
+    video: Path, frames: range, caption: str, square: tuple[slice, slice] = (slice(None), COLUMNS)
+) -> np.ndarray:
+    """Return a square of some frames of a video, as (T, TILE_PX + CAPTION_PX, TILE_PX + GAP_PX, 3) uint8."""
+    squares = (Image.fromarray(frame[square]) for frame in read_pyav(probe(video), frames))
     tiles = np.stack([np.asarray(square.resize((TILE_PX, TILE_PX), Image.Resampling.LANCZOS)) for square in squares])
     label = Image.new("RGB", (TILE_PX, CAPTION_PX), "white")
     ImageDraw.Draw(label).text((TILE_PX / 2, CAPTION_PX / 2), caption, "black", anchor="mm", font_size=16)
@@ -38,10 +41,12 @@ def main() -> None:
     parser.add_argument("arguments", nargs="+", help="the file to write, and settings as for train.py")
     [out], settings = split_settings(parser.parse_args().arguments)
     settings = [INVERSION, *settings, f"clip.start={FRAMES.start}", f"clip.num_frames={len(FRAMES)}"]
-    columns = [read_tiles(registry.require(["demo-clip"])["demo-clip"], FRAMES, "source")]
+    columns = [read_tiles(registry.require(["demo-clip"])["demo-clip"], FRAMES, "source", FACE)]
     manifest = json.loads(tempcons.edit("demo", EDIT, *settings).video.with_name("manifest.json").read_bytes())
     [folder] = (Path(step["path"]) for step in manifest["steps"] if step["step"] == "full_frames")
-    columns += [read_tiles(folder / f"{name}.mp4", range(len(FRAMES)), caption) for caption, name in PHASES.items()]
+    columns += [
+        read_tiles(folder / f"{name}.mp4", range(len(FRAMES)), caption, FACE) for caption, name in PHASES.items()
+    ]
     first, *rest = map(Image.fromarray, np.concatenate(columns, axis=2)[:, :, :-GAP_PX])
     first.save(out, save_all=True, append_images=rest + rest[-2::-1], duration=FRAME_MS, loop=0, quality=70)
 
