@@ -185,6 +185,7 @@ def gaussian_blur(values: Tensor, sigma: float) -> Tensor:
 
 
 @lru_cache
+@torch.inference_mode(False)  # training can't use a tensor that was made in this mode
 def _blur_matrix(side: int, sigma: float) -> Tensor:
     """Return the (side, side) matrix of a one-dimensional Gaussian blur."""
     return torch.from_numpy(gaussian_filter1d(np.eye(side, dtype=np.float32), sigma, 0, mode="nearest", truncate=2.5))

@@ -24,6 +24,8 @@ from tempcons.networks.flow import FlowNetwork
 # A flow that has lost track still passes the forward-backward check on up to this fraction of the pixels, by chance.
 MIN_VISIBLE = 0.25
 ROUNDING = 1e-10  # a smaller squared difference comes from rounding the warp's positions
+# Generators and bicubic resizing leave their range by up to this fraction of it. More than that is another scale.
+OVERSHOOT = 0.2
 
 ValueRange = tuple[float, float]
 
@@ -111,7 +113,7 @@ def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor, value_range: ValueR
         0.75
     """
     check_shape(mask, (len(a), 1, *a.shape[-2:]), "mask")
-    value_range, flow = value_range or range_of(a), flow.float()
+    value_range, flow = range_of(a, value_range), flow.float()
     error = _squared_error(normalised(a, value_range, "a"), normalised(b, value_range, "b"), flow)
     mask = mask.float() * in_bounds_mask(flow)
     return (error.sum(1, keepdim=True) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))
@@ -124,21 +126,27 @@ def mean_motion(flow: Tensor, mask: Tensor) -> Tensor:
     return (flow_magnitude(flow) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))
 
 
-def range_of(images: Tensor) -> ValueRange:
-    """Return the default range: (0, 255) for uint8, and else (-1, 1), with a warning if it looks like (0, 1)."""
+def range_of(images: Tensor, given: ValueRange | None = None) -> ValueRange:
+    """Return the values of black and white: the given ones, or else (-1, 1), with a warning if it looks like (0, 1).
+
+    uint8 has (0, 255), unless the given range can be meant for it.
+    """
     if images.dtype == torch.uint8:
-        return 0, 255
-    if 0 <= images.min() < images.max() <= 1:
-        message = "the images have no negative value, but are read as [-1, 1]; pass value_range=(0, 1) or (-1, 1)"
+        return given if given and (given[1] > 1 or images.max() <= 1) else (0, 255)
+    if given is None and -OVERSHOOT / 2 <= images.min() < images.max() <= 1 + OVERSHOOT:
+        message = "the images seem to lie in [0, 1], but are read as [-1, 1]; pass value_range=(0, 1) or (-1, 1)"
         warnings.warn(message, stacklevel=3)
-    return -1, 1
+    return given or (-1, 1)
 
 
 def normalised(images: Tensor, value_range: ValueRange, name: str) -> Tensor:
-    """Convert images (B, 3, H, W) to float32 in [-1, 1]; ValueError if they have another shape or leave the range."""
+    """Convert images (B, 3, H, W) to float32 in [-1, 1]; ValueError for another shape, or values far off the range."""
     low, high = value_range
     check_images(images := images.float(), name)
-    check_range(images, low, high, name, slack=5e-4 * (high - low))
+    try:
+        check_range(images, low, high, name, slack=OVERSHOOT * (high - low))
+    except ValueError as error:
+        raise ValueError(f"{error}; pass the values of black and white as value_range, such as (0, 255)") from None
     return (images - (low + high) / 2) * (2 / (high - low))
 
 

@@ -1,16 +1,19 @@
 """The warping error of whole videos, as a metric of torchmetrics."""
 
-from collections.abc import Callable
+import hashlib
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from functools import partial
+from itertools import pairwise
 from typing import Any
 
 import torch
-from torch import Tensor
+from torch import Tensor, distributed
 from torchmetrics import Metric
 
 from tempcons.base.frames import reduced_size
 from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, ValueRange, normalised, range_of
-from tempcons.errors import check_shape
+from tempcons.consistency.metrics.video_layout import Video, as_clips
 from tempcons.networks.flow import DISFlow, FarnebackFlow, FlowNetwork, move_networks
 from tempcons.networks.weights.flow import pretrained_raft
 
@@ -21,6 +24,8 @@ FLOWS: dict[str, Callable[[], FlowNetwork]] = {
     "raft-large": partial(pretrained_raft, "raft-large", 20),
 }
 MIN_SIDE = 12  # px; DIS refuses smaller images
+
+Frame = list[Tensor]  # a video's frame (1, 3, H, W) in [-1, 1], followed by that of its source if there is one
 
 
 class WarpError(Metric):
@@ -37,9 +42,11 @@ class WarpError(Metric):
     - ``update(video)`` gives ``e_warp`` (Xu et al. 2022, Eq. 9). F and M are the video's own, and the error is summed
       over the channels. A frozen video scores 0.
 
+    The result has no gradient. For a loss, use :func:`tempcons.e_warp`.
+
     Args:
         flow: "dis", "farneback", "raft" (the small bundled one), "raft-large" (a download), or a ``FlowNetwork``.
-        value_range: the values of black and white. By default (0, 255) for uint8, and otherwise (-1, 1).
+        value_range: the values of black and white; by default (-1, 1). Pixels of 8 bits are read as (0, 255).
         size: larger frames are reduced to this longer side in px. None measures at the video's size.
         kwargs: for ``torchmetrics.Metric``.
 
@@ -62,6 +69,7 @@ class WarpError(Metric):
     # The sums of the errors and the numbers of pairs, each (2,): without a source, and with one.
     errors: Tensor
     pairs: Tensor
+    settings: Tensor  # a hash of the arguments
 
     def __init__(
         self,
@@ -76,46 +84,115 @@ class WarpError(Metric):
         if value_range is not None and not value_range[0] < value_range[1]:
             raise ValueError(f"value_range must be (black, white), such as (0, 1), got {value_range}")
         # As a submodule, RAFT would enter the user's checkpoints, and follow their model's half() and train().
-        vars(self)["flow"] = FLOWS[flow]() if isinstance(flow, str) else flow
+        with _in_float32():
+            vars(self)["flow"] = FLOWS[flow]() if isinstance(flow, str) else flow
         self.value_range, self.size = value_range, size
         self.add_state("errors", torch.zeros(2, dtype=torch.float32), dist_reduce_fx="sum")
         self.add_state("pairs", torch.zeros(2, dtype=torch.long), dist_reduce_fx="sum")
+        # A MetricCollection merges the metrics whose states are equal after the first video, which can be by chance.
+        digest = hashlib.sha256(repr((flow if isinstance(flow, str) else id(flow), value_range, size)).encode())
+        self.add_state("settings", torch.tensor(list(digest.digest())), dist_reduce_fx="max")
+        self._last_frames: list[Frame] = []  # of each clip of the last update
+        self._is_in_forward = False
 
-    @torch.no_grad()
-    def update(self, video: Tensor, source: Tensor | None = None) -> None:
-        """Add the T - 1 pairs of one scene. A cut within it would count as flicker.
+    def update(self, video: Video, source: Video | None = None, continues: bool | None = None) -> None:
+        """Add the T - 1 pairs of one scene, or of each scene of a batch. A cut within one would count as flicker.
 
         Args:
-            video: (T, 3, H, W) of any dtype.
-            source: (T, 3, h, w) the frames that the video was made from. They are resized to the video's.
+            video: (T, C, H, W) or (B, T, C, H, W) of any dtype, with 1 or 3 channels, which may also come last.
+            source: the frames that the video was made from. They are resized to the video's.
+            continues: for a long video in chunks. If true, the last frame of the previous update and the first frame
+                of this one are a pair too. If it is given at all, a chunk may have a single frame.
 
         Raises:
-            ValueError: a wrong shape, or values outside the range.
+            ValueError: a wrong or ambiguous shape, values far outside the range, or a chunk that doesn't fit the last.
         """
-        check_shape(video, (None, 3, None, None), "video")
-        size = reduced_size((video.shape[2], video.shape[3]), self.size)
-        if len(video) < 2 or min(size) < MIN_SIDE:
-            raise ValueError(f"video needs 2 frames of {MIN_SIDE} px or more, got {len(video)} of {min(size)} px")
-        video_range = self.value_range or range_of(video)
-        if source is not None:
-            check_shape(source, (len(video), 3, None, None), "source")
-            source_range = self.value_range or range_of(source)
-        move_networks(video.device, self.flow)
+        given = {"video": video} if source is None else {"video": video, "source": source}
+        clips = {name: as_clips(values, name) for name, values in given.items()}
+        (count, length, _, height, width), device = clips["video"].shape, clips["video"].device
+        side = min(reduced_size((height, width), self.size))
+        if side < MIN_SIDE:
+            raise ValueError(f"video needs frames of {MIN_SIDE} px or more, got {side} px")
+        if length < (2 if continues is None else 1):
+            raise ValueError(f"video needs 2 frames, got {length}; for a chunk of a longer video, pass continues=True")
+        if source is not None and (found := tuple(clips["source"].shape[:2])) != (count, length):
+            raise ValueError(f"source must have the video's numbers of clips and frames, {count, length}, got {found}")
+        earlier = self._last_frames if continues else []
+        shapes = [values.shape[2:] for values in clips.values()]
+        if earlier and (len(earlier), [image.shape[1:] for image in earlier[0]]) != (count, shapes):
+            raise ValueError("this chunk has other sizes or inputs than the last; for a new video pass continues=False")
+        ranges = {name: range_of(values, self.value_range) for name, values in clips.items()}
+        last_frames = []
 
-        @torch.autocast(video.device.type, enabled=False)
-        def measure(t: int) -> Tensor:
-            a, b = normalised(video[t : t + 2], video_range, "video").chunk(2)
-            if source is None:
-                return OwnFlow.estimate(self.flow, a, b, self.size).e_warp
-            source_a, source_b = normalised(source[t : t + 2], source_range, "source").to(a).chunk(2)
-            return SourceFlow.estimate(self.flow, source_a, source_b, size).error(a, b)
+        def frames_of(clip: int) -> Iterator[Frame]:
+            yield from ([image.to(device) for image in frame] for frame in earlier[clip : clip + 1])
+            for t in range(length):
+                frame = [normalised(clips[name][clip, t, None], ranges[name], name).to(device) for name in clips]
+                yield frame
+            last_frames.append(frame)
 
-        errors = torch.cat([measure(t) for t in range(len(video) - 1)]).to(self.device)
-        self.errors[int(source is not None)] += errors.nansum()
-        self.pairs[int(source is not None)] += errors.isfinite().sum()
+        with _in_float32(), torch.autocast(device.type, enabled=False):
+            move_networks(device, self.flow)
+            measured = [self._error(*pair) for clip in range(count) for pair in pairwise(frames_of(clip))]
+        self._last_frames = last_frames
+        if measured:
+            errors = torch.cat(measured).to(self.device)
+            self.errors[int(source is not None)] += errors.nansum()
+            self.pairs[int(source is not None)] += errors.isfinite().sum()
+
+    def _error(self, first: Frame, second: Frame) -> Tensor:
+        (a, b), *sources = zip(first, second, strict=True)
+        if not sources:
+            return OwnFlow.estimate(self.flow, a, b, self.size).e_warp
+        size = reduced_size((a.shape[2], a.shape[3]), self.size)
+        return SourceFlow.estimate(self.flow, sources[0][0], sources[0][1], size).error(a, b)
 
     def compute(self) -> Tensor:
         """Return the mean error; ValueError if only some of the videos had a source."""
         if self.pairs.all():
             raise ValueError("errors with and without a source can't be averaged; use one WarpError for each")
         return self.errors.sum() / self.pairs.sum()
+
+    def forward(self, *args: Any, **kwargs: Any) -> Any:
+        """Like :meth:`update`, and return the error of these frames alone."""
+        self._is_in_forward = True  # torchmetrics resets the states for that, but the video goes on
+        try:
+            return super().forward(*args, **kwargs)
+        finally:
+            self._is_in_forward = False
+
+    def reset(self) -> None:
+        """Forget all videos."""
+        super().reset()
+        if not self._is_in_forward:
+            self._last_frames = []
+
+    def sync(self, *args: Any, **kwargs: Any) -> None:
+        """Gather the states of all processes. NCCL needs them on the GPU, even if nobody has moved the metric there."""
+        is_distributed = distributed.is_available() and distributed.is_initialized()
+        if is_distributed and distributed.get_backend(self.process_group) == "nccl" and self.device.type == "cpu":
+            self.to(torch.device("cuda", torch.cuda.current_device()))
+        super().sync(*args, **kwargs)
+
+    def plot(self, val: Tensor | Sequence[Tensor] | None = None, ax: Any = None) -> Any:
+        """Plot one result or several, by default the current one. Return matplotlib's figure and axes."""
+        return self._plot(val, ax)
+
+    def _apply(self, fn: Callable[[Tensor], Tensor], exclude_state: Sequence[str] = "") -> torch.nn.Module:  # type: ignore[override]
+        """Follow the surrounding model to its device, but not to its dtype. In bfloat16, a sum soon stops growing."""
+        return super()._apply(lambda state: state.to(fn(state).device), exclude_state)
+
+
+@contextmanager
+def _in_float32() -> Iterator[None]:
+    """Create tensors in float32 and without gradients, and such that a later training can use the flow's network.
+
+    Lightning's precisions such as "bf16-true" change the default dtype, and it validates in inference mode.
+    """
+    before = torch.get_default_dtype()
+    torch.set_default_dtype(torch.float32)
+    try:
+        with torch.inference_mode(False), torch.no_grad():
+            yield
+    finally:
+        torch.set_default_dtype(before)
