@@ -14,7 +14,7 @@ from typing import Literal
 
 import torch
 import torch.nn.functional as F
-from kornia.geometry.transform import remap, rescale
+from kornia.geometry.transform import remap, resize
 from kornia.geometry.transform.imgwarp import create_meshgrid  # kornia 0.8 and 0.9 both have it here
 from torch import Tensor
 
@@ -141,7 +141,8 @@ def _round_trip_excess(flow_ab: Tensor, backward: Tensor) -> Tensor:
 
 def downscale(images: Tensor, size: int) -> Tensor:
     """Downscale square images (B, C, H, W) to a side of ``size`` by area averaging. They are never upscaled."""
-    factor = size / images.shape[-1]
-    if factor < 1 and images.shape[-1] % size == 0:  # same result, several times faster
+    if images.shape[-1] <= size:
+        return images
+    if images.shape[-1] % size == 0:  # same result, several times faster
         return F.avg_pool2d(images, images.shape[-1] // size)
-    return images if factor >= 1 else rescale(images, factor, interpolation="area")
+    return resize(images, (images.shape[-2] * size // images.shape[-1], size), interpolation="area")

@@ -5,7 +5,7 @@ import torch
 from tiny import gradient
 from torch import Tensor
 
-from tempcons.base.warp import motion_boundary, round_trip_error, visible_lai, visible_xu, warp
+from tempcons.base.warp import downscale, motion_boundary, round_trip_error, visible_lai, visible_xu, warp
 
 
 def constant_flow(x: float, y: float, size: tuple[int, int] = (9, 13)) -> Tensor:
@@ -95,3 +95,7 @@ def test_the_flow_of_a_diverged_fit_does_not_crash_the_backward_pass(padding):
     warped, valid = warp(image, flow, padding)
     warped.sum().backward()
     assert not valid.any() and gradient(image).shape == image.shape
+
+
+def test_downscaling_gives_the_size_that_was_asked_for():
+    assert {downscale(torch.zeros(1, 1, side, side), 128).shape[2:] for side in range(128, 300)} == {(128, 128)}

@@ -187,7 +187,10 @@ def _parameters(target: Callable[..., Any]) -> Mapping[str, inspect.Parameter]:
     """Return a target's parameters. The constructor of ``nn.Module`` takes none, despite its signature."""
     if getattr(getattr(target, "__init__", None), "__qualname__", "") == "Module.__init__":
         return {}
-    return inspect.signature(target).parameters
+    try:
+        return inspect.signature(target).parameters
+    except ValueError:  # a class that is written in C, such as dict; it checks its arguments itself
+        return inspect.signature(lambda *args, **kwargs: None).parameters
 
 
 def _describe(error: Exception) -> str:

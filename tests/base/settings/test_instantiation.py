@@ -23,6 +23,7 @@ def keywords(**arguments):
         HALF,
         HALF | {"_args_": [HALF], "denominator": 3},
         {"_target_": "textwrap.indent", "_args_": ["text"], "prefix": "> "},
+        {"_target_": "builtins.dict", "half": HALF},
         KEYWORDS | {"parts": {"first": HALF, "others": [HALF, {"last": HALF}]}},
         KEYWORDS | {"_recursive_": False, "incomplete": {"_target_": "textwrap.indent"}},
     ],
