@@ -1,6 +1,8 @@
 """Build an edit from its settings: its editor for the run's family, and the parts of a stack from their files."""
 
+import os
 from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
 
 from omegaconf import OmegaConf
@@ -14,7 +16,8 @@ from tempcons.base.settings.old_names import EDITOR_SETTINGS
 from tempcons.base.settings.typed import build_dataclass, settings_of
 from tempcons.editing.config import TIMES, EditConfig, EditSource
 from tempcons.editing.editor import Editor
-from tempcons.editing.sentences.parser import parse_text
+from tempcons.editing.sentences.parser import Request, parse_text
+from tempcons.editing.sentences.paths import is_path, split_path
 from tempcons.errors import ConfigError, near_names
 from tempcons.video.span import Span
 
@@ -90,14 +93,26 @@ def _check_names(names: set[str], component: Component, where: str) -> None:
 def _stack_item(item: str, shared: dict[str, Any], catalogue: Catalogue) -> list[dict[str, Any]]:
     """Return the settings of the edits that NAME or NAME:STRENGTH asks for; ``shared`` overrides their own values.
 
-    If NAME is free text, it resolves to the edits that it names in everyday words, or else to ``edit=words``.
+    If NAME is free text, it resolves to the edits that it names in everyday words, or else to ``edit=words``. If it is
+    a path, it is the file of ``edit=direction``.
     """
+    if is_path(item):
+        path, strength = split_path(item)
+        if not os.path.isfile(path := os.path.expanduser(path)):
+            raise ConfigError("config", f"edit.stack: no file {path}", "give the path of a direction in latent space")
+        [values] = _parts([Request("direction", strength=strength)], shared | {"file": path}, catalogue)
+        return [values | {"name": Path(path).name}]  # with its suffix, it is never the name of a bundled edit
     known = [option for option in catalogue.names("edit") if option != "stack"]
+    requests = parse_text(item, known).requests
+    for request in (request for request in requests if request.edit not in known and not request.is_prompt):
+        raise ConfigError("config", f"edit.stack: no edit {request.edit!r}", near_names(request.edit, known))
+    return _parts(requests, shared, catalogue)
+
+
+def _parts(requests: Sequence[Request], shared: dict[str, Any], catalogue: Catalogue) -> list[dict[str, Any]]:
     parts = []
-    for request in parse_text(item, known).requests:
+    for request in requests:
         edit, is_prompt = request.edit, request.is_prompt
-        if edit not in known and not is_prompt:
-            raise ConfigError("config", f"edit.stack: no edit {edit!r}", near_names(edit, known))
         values = {"name": edit} | _resolved(catalogue.load("edit", "words" if is_prompt else edit), edit)
         factor_of_file = values.get("strength", 1.0) if TARGET in values else 1.0
         values |= {key: shared[key] for key in values if key in shared and key not in ("name", "description")}

@@ -3,19 +3,20 @@
 import re
 import sys
 from collections.abc import Collection, Sequence
-from itertools import pairwise
 from typing import Any
 
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from omegaconf import DictConfig
 
 from tempcons.base.settings.catalogue import Catalogue
-from tempcons.base.settings.cli import SWEEP_FLAGS, check_values, compose_overrides
+from tempcons.base.settings.cli import check_values, compose_overrides
 from tempcons.base.settings.folders import folders_in
+from tempcons.base.settings.hydra_internals import split_flags
 from tempcons.base.settings.migration import renew
 from tempcons.base.settings.quoting import LISTS, STACKS, TEXTS, is_parsable, quote_argument, quoted
 from tempcons.editing.sentences.limits import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
 from tempcons.editing.sentences.parser import parse_text, split_strength
+from tempcons.editing.sentences.paths import is_path
 from tempcons.errors import ConfigError
 from tempcons.run.agent import agent_overrides
 
@@ -37,7 +38,7 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
     """Translate the command line into Hydra's overrides and flags.
 
     - Synonyms of edits and the names of earlier releases become the current names.
-    - A text prompt selects ``edit=words``. ``edit.stack``, or a list of edits, selects ``edit=stack``.
+    - A text prompt selects ``edit=words``. ``edit.stack``, a list of edits, or a file selects ``edit=stack``.
       How a text was understood is printed on stderr.
     - ``--dry-run`` becomes ``dry_run=true``, plus overrides that keep Hydra from writing files.
     - ``--NAME=VALUE``, as a W&B agent passes it, becomes ``NAME=VALUE``. Nested parameters get dotted names.
@@ -47,16 +48,15 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
         ConfigError: a dry run of a sweep, an empty value (as from an unset shell variable), both ``edit`` and
             ``edit.stack``, or a text that is too long, not in Latin script, or impossible.
     """
-    arguments = [override for argument in arguments for override in agent_overrides(argument)]
-    _check_lengths(arguments)
-    arguments = renew(arguments)
-    check_values(arguments)
-    sweep = [a for a in arguments if a in SWEEP_FLAGS]
-    edits = Catalogue(folders_in(arguments)).names("edit")
-    has_source = any(a.startswith("edit.source=") for a in arguments)
-    expanded = [edit_argument(a, edits, bool(sweep), has_source) for a in arguments if a not in sweep]
-    expanded = [quote_argument(a, bool(sweep)) for a in expanded]
-    expanded = [DRY_RUN if a == "--dry-run" else re.sub(r"^edit=\[", "edit.stack=[", a) for a in expanded]
+    typed = [DRY_RUN if a == "--dry-run" else a for argument in arguments for a in agent_overrides(argument)]
+    flags, overrides = split_flags(typed)
+    is_sweep = "--multirun" in flags
+    _check_lengths(overrides, is_sweep)
+    check_values(overrides := renew(overrides, flags))
+    edits = Catalogue(folders_in([*flags, *overrides])).names("edit")
+    has_source = any(a.startswith("edit.source=") for a in overrides)
+    expanded = [quote_argument(edit_argument(a, edits, is_sweep, has_source), is_sweep) for a in overrides]
+    expanded = [re.sub(r"^edit=\[", "edit.stack=[", a) for a in expanded]
     if any(a.startswith("edit.stack=") for a in expanded):
         if single := next((a for a in expanded if a.startswith("edit=") and a != "edit=stack"), None):
             raise ConfigError("config", f"{single} conflicts with edit.stack", "leave one of them out")
@@ -71,34 +71,21 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
         for argument in (a for a in expanded if a.startswith("edit.target=") and not a.isascii()):
             check_characters(argument.partition("=")[2].strip("\"'"))
     if DRY_RUN in expanded:
-        if sweep:
+        if is_sweep:
             raise ConfigError("config", "a sweep has no --dry-run", "leave -m out, and try one of its jobs")
         expanded += DRY_RUN_OVERRIDES
-    for text in [] if has_source else [text for argument in arguments for text in texts_in(argument, bool(sweep))]:
-        if list(map(str, (reading := parse_text(text, edits)).requests)) != [text]:
+    for text in [] if has_source else [text for override in overrides for text in texts_in(override, is_sweep)]:
+        if not is_path(text) and list(map(str, (reading := parse_text(text, edits)).requests)) != [text]:
             print(*(f"edit: {line}" for line in (reading, *reading.notes)), sep="\n", flush=True, file=sys.stderr)
-    prints_job = re.search(
-        r"(^| )(--cfg|-c)[ =](job|all)\b", " ".join(expanded)
-    )  # Hydra can't resolve its own part alone
-    resolve = ["--resolve"] if prints_job and "--resolve" not in expanded else []
-    return [*sweep, *_overrides_together(expanded), *resolve]
+    if {"--cfg=job", "--cfg=all"} & set(flags):  # Hydra can't resolve its own part alone
+        flags = [*dict.fromkeys([*flags, "--resolve"])]
+    return ["-m"] * is_sweep + expanded + [flag for flag in flags if flag != "--multirun"]
 
 
-def _overrides_together(arguments: Sequence[str]) -> list[str]:
-    """Move the flags that stand between overrides behind them, as Hydra's parser takes only one run of overrides."""
-    is_flag = [
-        a.startswith("-") or (before.startswith("-") and "=" not in before + a)
-        for before, a in pairwise(["", *arguments])
-    ]
-    first = is_flag.index(False) if False in is_flag else 0
-    return [a for index, a in sorted(enumerate(arguments), key=lambda item: item[0] > first and is_flag[item[0]])]
-
-
-def _check_lengths(arguments: Sequence[str]) -> None:
+def _check_lengths(overrides: Sequence[str], is_sweep: bool) -> None:
     """Raise ConfigError for a text that is too long, before Hydra's parser spends minutes on it."""
-    is_sweep = any(argument in SWEEP_FLAGS for argument in arguments)
-    for argument in arguments:
-        name, _, value = argument.lstrip("+").partition("=")
+    for override in overrides:
+        name, _, value = override.lstrip("+").partition("=")
         if name in (*STACKS, *TEXTS, "people"):
             is_list = is_sweep or value.startswith("[")
             check_length(name, value.strip("\"'"), MAX_LIST_LENGTH if is_list else MAX_LENGTH)
@@ -119,7 +106,7 @@ def edit_argument(argument: str, edits: Collection[str], is_sweep: bool = False,
         return argument
     if has_source and not any(text in edits for text in texts):
         return f"edit.target={value}"
-    readings = [parse_text(text, edits).requests for text in texts]
+    readings = [[] if is_path(text) else parse_text(text, edits).requests for text in texts]
     if all(len(requests) == 1 and requests[0].strength == 1 for requests in readings):
         meant = [request.edit for [request] in readings]
         if not any(request.is_prompt for [request] in readings):
@@ -140,7 +127,8 @@ def texts_in(argument: str, is_sweep: bool = False) -> list[str]:
         return []  # Hydra reports it
     override = OverridesParser.create().parse_override(argument)
     items: Any = [] if override.is_sweep_override() else override.value()
-    return [split_strength(text.partition("@")[0])[0] for item in items for text in str(item).split("+")]
+    texts = [text for item in map(str, items) for text in ([item] if is_path(item) else item.split("+"))]
+    return [text if is_path(text) else split_strength(text.partition("@")[0])[0] for text in texts]
 
 
 def _texts(value: str, is_sweep: bool) -> list[str]:

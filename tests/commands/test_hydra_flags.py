@@ -24,6 +24,8 @@ COMMANDS = {
     "--cfg hydra --resolve": "dir: outputs/",
     "--cfg job --package phase2": "# @package phase2\nlr: 0.001\n",
     "-c job -p alpha edit=eyeglasses": "0.12\n",
+    "--cfg job -p edit": "# @package edit\n",
+    "edit=beard -p edit seed=4 -c job": "name: beard\n",
     "--run seed=4": "ran with seed 4",
     "-r": "ran with seed 0",
     "--multirun seed=4,5": "ran with seed 5",

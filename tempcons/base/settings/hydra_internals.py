@@ -136,18 +136,35 @@ def expand_jobs(arguments: Sequence[str], search_path: Sequence[str] = ()) -> li
 
 
 def parse_flags(arguments: Sequence[str]) -> argparse.Namespace:
-    """Read a command line as ``hydra.main`` will. Call it inside :func:`lazy_help_allowed`.
+    """Read a command line as ``hydra.main`` will.
 
     This uses the private parser, because ``hydra.main`` acts on the flags without showing them to the program.
     """
-    return get_args_parser().parse_args(arguments)
+    with lazy_help_allowed():
+        return get_args_parser().parse_args(arguments)
+
+
+def split_flags(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
+    """Return the flags and the overrides of a command line, in which they may alternate.
+
+    A flag that Hydra knows becomes one word with its long name, as in ``--package=edit``. Others stay as they are.
+    """
+    with lazy_help_allowed():
+        parser = get_args_parser()
+        parsed, unknown = parser.parse_known_intermixed_args(arguments)
+    given = {name.replace("_", "-"): value for name, value in vars(parsed).items() if value and name != "overrides"}
+    flags = [f"--{name}" if value is True else f"--{name}={value}" for name, value in given.items()]
+    flags += [argument for argument in unknown if argument.startswith("-")]
+    return flags, [*parsed.overrides, *(argument for argument in unknown if not argument.startswith("-"))]
 
 
 @contextmanager
 def lazy_help_allowed() -> Iterator[None]:
     """Switch off the check of help texts in Python 3.14's argparse, which rejects that of ``--shell-completion``."""
+    is_outermost = "_check_help" not in vars(argparse.ArgumentParser)
     argparse.ArgumentParser._check_help = lambda parser, action: None  # type: ignore[attr-defined]
     try:
         yield
     finally:
-        del argparse.ArgumentParser._check_help  # type: ignore[attr-defined]  # restores the inherited method
+        if is_outermost:
+            del argparse.ArgumentParser._check_help  # type: ignore[attr-defined]  # restores the inherited method

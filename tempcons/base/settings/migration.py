@@ -13,7 +13,8 @@ from tempcons.base.settings.components import TARGET
 from tempcons.base.settings.folders import folders_in
 from tempcons.errors import ConfigError, near_names
 
-ONE_CHOICE = r"(?<![\w -])\w+(?![\w -])|(?<=, )\w+(?![\w -])"  # a whole value, not a word of a text prompt
+# A whole value, and not a word of a text prompt or of a path.
+ONE_CHOICE = r"(?:(?<![\w ./\\-])|(?<=, ))\w+(?![\w ./\\-])"
 OVERRIDE = re.compile(r"(?P<prefix>[+~]*)(?P<name>[^=]*)(?P<value>.*)", re.DOTALL)
 CHOOSES_FAMILY = re.compile(r"\+*(family|family\.name|experiment|local)=")
 OUR_TARGETS = {*old.EDITORS.values(), *old.INVERSIONS.values(), *old.FLOWS.values()}
@@ -25,14 +26,14 @@ def is_gone(name: str) -> bool:
     return any(_is_within(name, key) for key in old.GONE)
 
 
-def renew(arguments: Iterable[str]) -> list[str]:
-    """Translate ``setting=value`` arguments to the current names.
+def renew(arguments: Iterable[str], flags: Sequence[str] = ()) -> list[str]:
+    """Translate ``setting=value`` arguments to the current names. Hydra's ``flags`` may add config folders.
 
     A key that no file has any more gets ``++``, so that it reaches :func:`migrate`, which sees what was composed.
     """
     typed = list(arguments)
     renamed = list(map(_renamed, typed))
-    if any(re.match(r"\+*inversion(=.*\bpti\b|\.pivotal\.)", a) for a in renamed) and _is_mobile(renamed):
+    if any(re.match(r"\+*inversion(=.*\bpti\b|\.pivotal\.)", a) for a in renamed) and _is_mobile([*renamed, *flags]):
         renamed = list(map(_as_learned_noise, renamed))
     for before, after in zip(typed, renamed, strict=True):
         if after != before:

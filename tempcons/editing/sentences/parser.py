@@ -13,6 +13,7 @@ from tempcons.editing.sentences import vocabulary as known
 from tempcons.editing.sentences.clauses import Clause, split_clauses
 from tempcons.editing.sentences.limits import check_length
 from tempcons.editing.sentences.mentions import Mention, find_mentions
+from tempcons.editing.sentences.paths import is_path
 from tempcons.editing.sentences.remainder import split_remainder
 from tempcons.editing.sentences.tokens import tokenize
 from tempcons.editing.sentences.vocabulary import VocabularyEntry, content
@@ -73,9 +74,11 @@ def parse_text(text: str, names: Collection[str] = ()) -> Reading:
         names: the names of all edits.
 
     Raises:
-        ConfigError: the text is too long, asks for no change, or for one that can't be made.
+        ConfigError: the text is too long, is a path, asks for no change, or for one that can't be made.
     """
     check_length("an edit", text)
+    if is_path(text):
+        raise ConfigError("edit", f"{text!r} is the path of a file", "describe the change in words, or name an edit")
     words, strength = split_strength(text)
     name, _, value = words.partition(":")
     if name in names and value.isalpha() and not known.is_colour(value):

@@ -16,6 +16,7 @@ from tempcons.base.settings.components import components_in
 from tempcons.base.settings.help import edits, program
 from tempcons.base.settings.quoting import FILES
 from tempcons.base.settings.saved_run import find_saved_config, load_saved_run
+from tempcons.editing.sentences.paths import is_path, split_path
 from tempcons.errors import TempconsError
 from tempcons.run.nested_settings import flattened
 
@@ -38,12 +39,19 @@ def job_key(config: DictConfig) -> str:
     inputs |= {
         name: value for name, value in texts.items() if name in FILES or name.startswith(("edit.", "baselines."))
     }
+    listed = [str(item) for name in ("edit.stack", "people") for item in _as_list(flattened(settings).get(name))]
+    if files := [split_path(part)[0] for item in listed for part in (item, *re.split("[+@]", item)) if is_path(part)]:
+        inputs["stack"] = files
     folders = {
         name: _hash_folder(Path(value))
         for name, value in texts.items()
         if FOLDERS.fullmatch(name) and os.path.isdir(os.path.expanduser(value))
     }
     return make_key("job", {"settings": settings, "files": hash_named_files(inputs), "folders": folders})
+
+
+def _as_list(value: Any) -> list[Any]:
+    return value if isinstance(value, list) else [value]
 
 
 def _hash_folder(folder: Path) -> dict[str, str]:
