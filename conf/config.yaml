@@ -109,7 +109,8 @@ dry_run: false
 sweep:
   # The folder in output.root/sweeps. With null, the name comes from the command, so repeating it resumes the sweep.
   name: null
-  objectives: [e_warp]  # metrics that an optimising sweeper (hydra/sweeper=pareto) minimises
+  # What a search optimises: any numbers that a run logs. null is [e_warp], and for hydra/sweeper=pareto [e_warp,lpips].
+  objectives: null
 
 hydra:
   callbacks:

@@ -30,6 +30,7 @@ from tempcons.errors import InputError, NotCachedError
 from tempcons.networks.weights import registry
 from tempcons.run import pipeline
 from tempcons.run.stages import reference_frames
+from tempcons.run.sweep.search import check_objective
 
 FRAMES = 6
 VIDEOS = {
@@ -70,7 +71,9 @@ class Base:
 
     def run(self, name: str, *overrides: str) -> Path:
         folder = self.folder / "outputs" / name
-        pipeline.run_pipeline(parsed(*self.settings(*overrides)), folder)
+        config = parsed(*self.settings(*overrides))
+        for key in pipeline.run_pipeline(config, folder):  # a search accepts whatever any of these runs logs
+            check_objective(key, list(config.baselines))
         return folder
 
 

@@ -22,8 +22,9 @@ from tempcons.base.settings.resolve import settings_of_run
 from tempcons.errors import ConfigError
 from tempcons.run.agent import warn_unless_online
 from tempcons.run.arguments import expand_arguments
-from tempcons.run.sweep.job import Objectives, name_after_settings, run, run_job
+from tempcons.run.sweep.job import name_after_settings, run, run_job
 from tempcons.run.sweep.repeat import resolve_config_folders
+from tempcons.run.sweep.search import Objectives
 
 ROOT_PACKAGE = "_global_"  # Hydra's name for the whole configuration
 LOAD_SAMPLES = 9
@@ -112,4 +113,9 @@ def main(arguments: Sequence[str]) -> None:
             sys.argv += ["--cfg=all", f"--package={flags.package or 'hydra'}"]
         if not flags.multirun and "torch" not in sys.modules:
             spin_if_idle()
-        train()
+        try:
+            train()
+        except ValueError as error:  # Optuna's sweeper asks for the best trial even if there is none
+            if "No trials are completed" not in str(error):
+                raise
+            raise ConfigError("sweep", "no trial of the search has finished", "correct the errors above") from error

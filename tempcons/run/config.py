@@ -68,7 +68,7 @@ class SweepConfig:
     """The folder name of a sweep, and the metrics that an optimising sweeper minimises."""
 
     name: str | None
-    objectives: list[str]
+    objectives: Any  # a search checks them before its first trial
 
 
 @dataclass(frozen=True, kw_only=True)

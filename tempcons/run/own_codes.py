@@ -51,7 +51,7 @@ MAX_STRETCH = 0.02  # the fraction by which a source's aspect ratio may differ f
 
 
 def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, float]:
-    """Run the phases on the file that ``codes`` names, write the outputs, and return the result's metrics.
+    """Run the phases on the file that ``codes`` names, write the outputs, and return what the run logged.
 
     Raises:
         TempconsError: invalid input or settings. The codes and the clip are checked before any work.
@@ -96,7 +96,7 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
     point_latest(folder, Path(output.root))
     print_metrics(report)
     print(f"video: {files['side_by_side']}\nreport: {folder / 'report.html'}")
-    return report.result
+    return run_log.last_values
 
 
 def _resolved(config: DictConfig, origin: Origin, name: str, is_spatial: bool) -> tuple[dict[str, Any], dict[str, Any]]:

@@ -28,7 +28,8 @@ def run_pipeline(config: Config, folder: Path) -> dict[str, float]:
     """Run the stages that ``config`` selects, reusing cached ones, and write the outputs to ``folder``.
 
     Returns:
-        The metrics of the last phase. Empty for a photo, a draft or a dry run.
+        The result's metrics, such as "e_warp", and the last value of every other key that the run logged, such as
+        "direct/e_warp" and "val/lpips". Empty for a photo, a draft or a dry run.
 
     Raises:
         TempconsError: invalid input or settings.
@@ -57,7 +58,7 @@ def run_pipeline(config: Config, folder: Path) -> dict[str, float]:
             files = save_report(report, edits, files, job)  # and the result that tempcons.load reads
     point_latest(folder, Path(config.output.root))
     print_summary(report, files, job)
-    return {} if report is None else report.result
+    return {} if report is None else job.run_log.last_values
 
 
 def edit_consistently(config: Config, person: Person, layer: PlannedLayer | None, context: Context) -> PhaseResults:

@@ -17,6 +17,7 @@ from omegaconf import DictConfig
 from tempcons.base.cache import write_json
 from tempcons.errors import ConfigError
 from tempcons.run.sweep import job
+from tempcons.run.sweep.search import Objectives
 
 CONF = Path(__file__).parents[2] / "conf"
 
@@ -39,7 +40,8 @@ def write_results(folder: Path, lambda_r: float, alpha: float, phase: str = "bot
         {"direct": metrics(9e-4, 0.0), **own, "controls": controls, "conditions": {"flow": "dis"}},
     )
     write_json(folder / "manifest.json", {"settings": {"seed": 0}})
-    return {name: value for name, value in result.items() if isinstance(value, float)}
+    logged = {name: value for name, value in result.items() if isinstance(value, float)}
+    return logged | {"lpips": result["distance"], "e_warp_reduction": 100 * (1 - result["e_warp"] / 9e-4)}
 
 
 def stand_in(config: DictConfig, folder: Path) -> dict[str, float]:
@@ -58,7 +60,7 @@ def stand_in(config: DictConfig, folder: Path) -> dict[str, float]:
 
 
 @hydra.main(version_base=None, config_path=str(CONF), config_name="config")
-def train(config: DictConfig) -> job.Objectives | None:
+def train(config: DictConfig) -> Objectives | None:
     """As in train.py."""
     job.run = stand_in
     return job.run_job(config, Path(HydraConfig.get().runtime.output_dir))

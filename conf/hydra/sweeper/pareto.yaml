@@ -1,6 +1,6 @@
 # Search for the Pareto front of the warping error and LPIPS to the direct edit:
-#   train.py -m hydra/sweeper=pareto 'lambda_r=tag(log,interval(20,500))' 'alpha=interval(0.01,0.15)' \
-#     'sweep.objectives=[e_warp,lpips]'
+#   train.py -m hydra/sweeper=pareto 'lambda_r=tag(log,interval(20,500))' 'alpha=interval(0.01,0.15)'
+# sweep.objectives chooses other metrics.
 # The seed makes the search repeatable: the same command proposes the same jobs, and skips the finished ones.
 # n_jobs > 1 needs a parallel launcher.
 _target_: hydra_plugins.hydra_optuna_sweeper.optuna_sweeper.OptunaSweeper
@@ -8,7 +8,7 @@ sampler:
   _target_: optuna.samplers.NSGAIISampler
   seed: 0
   population_size: 8
-direction: [minimize, minimize]
+direction: null  # each objective has its usual direction
 storage: null
 study_name: null
 n_trials: 24

@@ -33,6 +33,7 @@ class RunLog:
     def __init__(self, loggers: Sequence[Component], folder: Path, settings: dict[str, Any]) -> None:
         self.folder, self.id = folder, str(folder)
         self.points: dict[tuple[str, float], dict[str, float]] = {}  # the curve's points, by phase and step in it
+        self.last_values: dict[str, float] = {}  # of every key that was logged, as in the summary of a W&B run
         self._first_steps: dict[str, float] = {}  # the step at which each phase starts on their common axis
         self._loggers: list[Logger] = []
         with ExitStack() as stack:
@@ -69,6 +70,7 @@ class RunLog:
         return max((point["step"] for point in self.points.values()), default=0)
 
     def _log(self, values: Mapping[str, float], step: float) -> None:
+        self.last_values |= values
         for logger in self._loggers:
             logger.log_metrics(dict(values), int(step))
 
@@ -96,12 +98,14 @@ class RunLog:
     def replay_epochs(self, folders: Mapping[str, Path], reused: Collection[Path]) -> None:
         """Log the epochs of those phases whose folder is among the ``reused`` ones."""
         for phase, folder in folders.items():
-            for epoch in load_epochs(folder) if folder in reused else []:
-                # Lightning logs an epoch at the index of its last step.
-                self._on_event(EpochPoint(self.id, phase, int(epoch["step"]) - 1, epoch))
+            for epoch in load_epochs(folder):
+                self.last_values |= {f"{phase}-{name}": value for name, value in epoch.items()}  # also without a logger
+                if folder in reused:  # Lightning logs an epoch at the index of its last step
+                    self._on_event(EpochPoint(self.id, phase, int(epoch["step"]) - 1, epoch))
 
     def log_results(self, metrics: Mapping[str, float], files: Mapping[str, Path]) -> None:
         """Log the final metrics at the last step. A logger with a method of this name gets the files too."""
+        self.last_values |= metrics
         for logger in self._loggers:
             if hasattr(logger, "log_results"):
                 logger.log_results(metrics, files)

@@ -14,9 +14,11 @@ from omegaconf import DictConfig, flag_override
 
 from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.migration import renew
+from tempcons.base.settings.saved_run import load_saved_run
 from tempcons.errors import ConfigError, InputError
 from tempcons.run.sweep.gpu import JOB_GPUS_ENV, visible_gpus
-from tempcons.run.sweep.names import sweep_arguments
+from tempcons.run.sweep.names import setting_name, sweep_arguments, swept_settings
+from tempcons.run.sweep.search import describe_best, is_search, prepare_search
 
 LOG_WIDTH = 120  # characters of a line of the table, if the output is not a terminal
 
@@ -28,12 +30,14 @@ class SweepCallback(Callback):
     """
 
     def on_multirun_start(self, config: DictConfig, **kwargs: Any) -> None:
-        """Exit with an error if the launcher or sweeper isn't installed, or the grid has no jobs."""
+        """Exit with an error if a plugin isn't installed, the grid has no jobs, or an objective is wrong."""
         with report_errors():
             renew_grid(config)
             require_plugin(config, "launcher", "cluster")
             require_plugin(config, "sweeper", "sweeps")
-            if config.hydra.sweeper._target_.endswith(".BasicSweeper"):
+            if is_search(config.hydra):
+                prepare_search(config)
+            else:
                 check_grid(sweep_arguments(config.hydra.sweeper.params, config.hydra.overrides.task))
         if config.hydra.launcher._target_.endswith(".LocalLauncher"):  # submitit hides all GPUs from its jobs
             os.environ[JOB_GPUS_ENV] = visible_gpus()
@@ -54,6 +58,8 @@ class SweepCallback(Callback):
         try:
             if any(jobs.state == "done"):
                 print_results(folder, set(jobs.index))
+                if is_search(config.hydra):
+                    print_best(config, [folder / str(name) for name in jobs.index[jobs.state == "done"]])
             for _, job in jobs[jobs.state == "failed"].iterrows():
                 print(f"failed: {describe_job(job)}: {job.error}", file=sys.stderr)
             print(*describe_skipped(jobs), f"sweep {folder}: {count_states(jobs)}", sep="\n", file=sys.stderr)
@@ -61,8 +67,9 @@ class SweepCallback(Callback):
         except (InputError, OSError) as error:
             print(f"no report: {error}", file=sys.stderr)
         finally:
-            if not jobs.state.isin(["done", "skipped"]).all() or not any(jobs.state == "done"):
+            if has_unfinished := not jobs.state.isin(["done", "skipped"]).all():
                 print("repeat the command to run only the unfinished jobs", file=sys.stderr)
+            if has_unfinished or not any(jobs.state == "done"):
                 sys.exit(1)
 
 
@@ -76,6 +83,20 @@ def print_results(folder: Path, latest: set[str]) -> None:
     earlier = ", including jobs of earlier commands" if set(table.job) - latest else ""
     text = terminal_text(table, shutil.get_terminal_size(fallback=(LOG_WIDTH, 0)).columns)
     print(f"\nResults of the sweep {folder.name}{earlier}\n\n{text}\n", flush=True)
+
+
+def print_best(config: DictConfig, trials: list[Path]) -> None:
+    """Print the searched settings of the best among the finished trials in these folders."""
+    from tempcons.run.sweep.job import read_status
+
+    searched = swept_settings(sweep_arguments(config.hydra.sweeper.get("params"), config.hydra.overrides.task))
+
+    def settings_of(trial: Path) -> str:
+        overrides = load_saved_run(trial).overrides
+        return " ".join(override for override in overrides if setting_name(override) in searched) or trial.name
+
+    logged = {settings_of(trial): read_status(trial).get("metrics", {}) for trial in trials}
+    print(*describe_best(config, logged), "", sep="\n", flush=True)
 
 
 def renew_grid(config: DictConfig) -> None:

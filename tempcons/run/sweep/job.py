@@ -17,25 +17,26 @@ from tempcons.base.cache.installation import installation_key
 from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.exit_codes import explain_unwritable
 from tempcons.base.settings.catalogue import Catalogue
+from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.components import components_in
 from tempcons.base.settings.folders import PACKAGE, make_importable
 from tempcons.base.settings.old_names import ENDS
 from tempcons.base.settings.origin import Origin
 from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE, effect_table
-from tempcons.errors import ConfigError, MissingWeightsError, TempconsError, near_names
+from tempcons.errors import ConfigError, MissingWeightsError, TempconsError
 from tempcons.networks.training.job_log import begin_attempt
 from tempcons.networks.weights.registry import why_unavailable
 from tempcons.run.sweep.gpu import reserve_gpu
 from tempcons.run.sweep.names import run_name
+from tempcons.run.sweep.search import Objectives, is_search, objective_names, select_objectives
 
 log = logging.getLogger(__name__)
 
 STATUS, METRICS = "status.json", "metrics.json"
-Objectives = float | tuple[float, ...]
 
 
 def run_job(config: DictConfig, folder: Path) -> Objectives | None:
-    """Run a job unless it is finished, and return the metrics named in ``sweep.objectives`` for the sweeper.
+    """Run a job unless it is finished, and in a search return the values of ``sweep.objectives``.
 
     A job that fails records its error and returns None, so that the other jobs continue. One that needs weights which
     nobody has published counts as skipped, as repeating it wouldn't help.
@@ -54,7 +55,10 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
         log.error("%s failed: %s", folder.name, text, exc_info=not is_known)
         write_json(folder / STATUS, {"state": "failed", "error": text, "traceback": traceback.format_exc()})
         return None
-    return select_objectives(metrics, config.sweep.objectives)
+    if not is_search(hydra := HydraConfig.get()):
+        return None
+    with report_errors():  # the sweeper would go on after an exception, but not after an exit
+        return select_objectives(metrics, objective_names(config, hydra), is_first=hydra.job.num == 0)
 
 
 def run(config: DictConfig, folder: Path) -> dict[str, float]:
@@ -146,13 +150,3 @@ def read_status(folder: Path) -> dict[str, Any]:
         return status
     except (OSError, ValueError, KeyError, TypeError):
         return {"state": "missing"}
-
-
-def select_objectives(metrics: dict[str, float], objective_names: Sequence[str]) -> Objectives | None:
-    """Return the metric or metrics that a sweeper optimises; None if one of them wasn't measured."""
-    for name in objective_names:
-        if name not in metrics:
-            log.warning("sweep.objectives: no metric %r; %s", name, near_names(name, metrics))
-            return None
-    values = tuple(metrics[name] for name in objective_names)
-    return values[0] if len(values) == 1 else values

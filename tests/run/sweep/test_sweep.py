@@ -22,7 +22,6 @@ from tempcons.base.settings.origin import Origin
 from tempcons.errors import ConfigError
 from tempcons.run.sweep import callback, job
 from tempcons.run.sweep.gpu import SLURM_ID_VARIABLES, reserve_gpu
-from tempcons.run.sweep.job import select_objectives
 from tempcons.run.sweep.names import job_key, sweep_arguments, sweep_folder
 from tempcons.run.sweep.results import count_states, read_jobs
 
@@ -139,13 +138,6 @@ def test_slurm_gets_settings_that_its_launcher_knows() -> None:
     launcher = compose("hydra/launcher=submitit_slurm", "hydra.launcher.partition=gpu").hydra.launcher
     assert launcher.gpus_per_node == launcher.tasks_per_node == 1
     assert set(launcher) <= set(config.SlurmQueueConf.__dataclass_fields__)
-
-
-def test_objectives() -> None:
-    metrics = {"e_warp": 1.0, "distance": 2.0}
-    assert select_objectives(metrics, ["e_warp"]) == 1.0
-    assert select_objectives(metrics, ["e_warp", "distance"]) == (1.0, 2.0)
-    assert select_objectives(metrics, ["ewarp"]) is None
 
 
 @pytest.mark.parametrize("slurm_job", ["", "71"])
