@@ -131,8 +131,9 @@ def make_consistent(
         >>> result = tempcons.make_consistent(generator, codes)  # doctest: +SKIP
         >>> result.metrics["e_warp_reduction"]  # doctest: +SKIP
     """
-    from tempcons.consistency.method import set_up, unwrapped
+    from tempcons.consistency.method import set_up
     from tempcons.networks.device import explain_memory
+    from tempcons.networks.module_generator import unwrapped
     from tempcons.networks.render import render_images
 
     method = set_up(generator, codes, settings, source, sample_codes)

@@ -8,3 +8,5 @@ precision: auto  # bf16-mixed on a CPU that has instructions for it, else 32-tru
 num_threads: null
 checkpointing: false
 workers: 0
+# Each phase ends with the state that a ModelCheckpoint among the callbacks found best, instead of its last one.
+restore_best: false

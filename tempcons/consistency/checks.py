@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from functools import partial
 from itertools import product
+from pathlib import Path
 from types import MethodType
 
 import torch
@@ -20,6 +21,7 @@ from tempcons.networks.image_generator import ImageGenerator, Sampler
 from tempcons.networks.module_checks import MAX_OVERSHOOT, check_picklable
 from tempcons.networks.module_copy import copy_of
 from tempcons.networks.module_generator import ModuleGenerator
+from tempcons.networks.training.callbacks import build_callbacks
 from tempcons.networks.training.fit import build_trainer, preserve_determinism
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.weights.settings import FamilyConfig
@@ -41,9 +43,9 @@ def check_components(
     for recipe, phase in product(filter(None, recipes), PHASE_NAMES):
         for loss in losses_of_phase(recipe, phase).values():
             loss.loss.build(AddedLoss)
-    if trainer.arguments or trainer.callbacks:
+    if trainer.arguments or trainer.callbacks or trainer.restore_best:
         with preserve_determinism():
-            build_trainer(trainer, logger=False)
+            build_trainer(trainer, build_callbacks(trainer, Path(), "phase1"), logger=False)
     _check_monitored(trainer)
 
 

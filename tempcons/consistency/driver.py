@@ -33,7 +33,7 @@ from tempcons.consistency.latent_phase import LatentMLPPhase, build_mapper
 from tempcons.consistency.mask_images import MaskImages
 from tempcons.consistency.measuring import Measurements
 from tempcons.consistency.motion import fit_motion, move_frames
-from tempcons.consistency.pairs import AnchorPairDataModule
+from tempcons.consistency.pairs import AnchorPairDataModule, PairDataset
 from tempcons.consistency.phase import ConsistencyPhase
 from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.consistency.sharpness_guard import GuardOutcome, last_sharp_state, report_blur
@@ -44,9 +44,9 @@ from tempcons.consistency.validation import MONITORED
 from tempcons.networks.phase_networks import PhaseNetworks
 from tempcons.networks.render import render_frames
 from tempcons.networks.thumbnail import Thumbnails
-from tempcons.networks.training.callbacks import EpochRecord, SaveByTime
+from tempcons.networks.training.callbacks import EpochRecord, SaveByTime, load_epochs
 from tempcons.networks.training.fit import LAST_CHECKPOINT, fit
-from tempcons.networks.training.settings import TrainerConfig, steps_for
+from tempcons.networks.training.settings import LIMITS, TrainerConfig, steps_for
 
 log = logging.getLogger(__name__)
 
@@ -134,16 +134,26 @@ class Phases:
 
     def epoch_steps(self, settings: PhaseSettings) -> int | None:
         """Return the most steps that each device takes in an epoch of a phase; None for no limit."""
-        if not settings.steps:
-            return settings.steps
-        steps = max(settings.steps, steps_for(len(self.video.codes), settings.steps, settings.growth))
-        return math.ceil(steps / self.trainer.device_count) if settings.divide_steps else steps
+        steps, devices = settings.steps, self.trainer.device_count
+        if steps:
+            steps = max(steps, steps_for(len(self.video.codes), steps, settings.growth))
+            steps = math.ceil(steps / devices) if settings.divide_steps else steps
+        if (limit := self.trainer.arguments.get("limit_train_batches")) is None:
+            return steps
+        if isinstance(limit, int) or limit > 1:
+            return int(limit)
+        # Lightning would take the fraction of all pairs, which can be more than the phase's steps.
+        pairs = len(PairDataset(self.video, self.video.codes, self.recipe.pairs, None))
+        batches = math.ceil(pairs / devices / self.recipe.pairs_per_step)
+        return math.ceil(limit * (batches if steps is None else min(steps, batches)))
 
-    def describe_length(self, phase: str) -> str:
-        """Say for the log how long "phase1" or "phase2" trains, and that its steps count per epoch."""
+    def describe_length(self, phase: str, folder: Path | None = None) -> str:
+        """Say for the log how long "phase1" or "phase2" trains, or how long it has trained in ``folder``."""
         settings = getattr(self.recipe, phase)
         epochs, steps = self.trainer.arguments.get("max_epochs", settings.epochs), self.epoch_steps(settings)
-        return f"{epochs} epoch{'s' * (epochs != 1)}" + ("" if steps is None else f", at most {steps} steps per epoch")
+        done = len(load_epochs(folder)) if folder else 0
+        length = f"stopped after {done} of " * (0 < done < epochs) + f"{epochs} epoch{'s' * (epochs != 1)}"
+        return length + ("" if steps is None else f", at most {steps} steps per epoch")
 
     def sharp_codes(self, module: LatentMLPPhase, path: Path | None = None) -> tuple[Tensor, Frames, GuardOutcome]:
         """Return the refined codes after a fit, with as much of their residuals as ``min_sharpness`` allows.
@@ -177,7 +187,9 @@ class Phases:
         report_blur(phase, outcome, self.recipe.min_sharpness)
         if self.log_id is not None and self.validates:
             self._last_points[phase] = load_curve(folder)[-1]
-        if self.recipe.min_sharpness:  # also if it changed nothing, so that the curves of all seeds have the same steps
+        if self.trainer.restore_best:
+            self.extend_curve(phase, "after_restore", frames)
+        elif self.recipe.min_sharpness:  # also if it changed nothing, so that all seeds' curves have the same steps
             self.extend_curve(phase, "after_guard", frames if outcome["share"] < 1 else None)
 
     def extend_curve(self, phase: str, label: str, frames: Frames | None) -> None:
@@ -333,7 +345,9 @@ class Phases:
         if self.validates and not OWN_SCHEDULE & self.trainer.arguments.keys():
             callbacks.insert(0, ValidationSchedule(1 if self.is_monitored else self.metrics_every or 1))
         label, logger, steps = f"{name} ({self.recipe.recipe})", self.loggers(name), self.epoch_steps(settings)
-        log.info("%s: %s", label, self.describe_length(name))
+        log.info("%s: %s", label, planned := self.describe_length(name))
+        # The limits are part of ``steps`` and ``validates``. The validation is a single batch, which has no fractions.
+        arguments = {key: value for key, value in self.trainer.arguments.items() if key not in LIMITS}
         if self.trainer.device_count > 1:  # other processes train, and one of them needs this one's GPU
             module.cpu()
             self.networks.leave_device()
@@ -341,7 +355,7 @@ class Phases:
             module,
             pairs,
             folder,
-            self.trainer,
+            replace(self.trainer, arguments=arguments),
             label,
             settings.epochs,
             epoch_steps=steps,
@@ -349,3 +363,5 @@ class Phases:
             logger=logger,
             validates=self.validates,
         )
+        if (trained := self.describe_length(name, folder)) != planned:
+            log.info("%s: %s", label, trained)

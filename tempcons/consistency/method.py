@@ -37,7 +37,6 @@ from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.device import pick_device
 from tempcons.networks.family import Family, load_family
 from tempcons.networks.image_generator import ImageGenerator, Sampler
-from tempcons.networks.module_generator import ModuleGenerator
 from tempcons.networks.render import render_frames
 from tempcons.networks.training.callbacks import load_epochs
 from tempcons.networks.training.logger_settings import parse_loggers
@@ -249,8 +248,3 @@ def _overrides(settings: Sequence[str], on_gpu: bool, is_spatial: bool) -> list[
     spatial = [f"{name}={SPATIAL[name] or 'null'}" for name in SPATIAL if is_spatial and is_ours and name not in names]
     check_values(overrides := renew([*DEFAULTS, *quiet, *device, *spatial, *settings]))
     return overrides
-
-
-def unwrapped(generator: ImageGenerator) -> nn.Module:
-    """Return the user's module within a generator of the phases."""
-    return generator.module if isinstance(generator, ModuleGenerator) else generator

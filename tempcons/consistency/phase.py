@@ -13,12 +13,13 @@ from torch import Tensor, nn
 from tempcons.base.frames import Frames, to_frames
 from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
 from tempcons.consistency.flow_masks import FlowMaskCallback, PairFlow, RenderedPair
-from tempcons.consistency.pairs import NO_IMAGES, Batch, stack_pair
+from tempcons.consistency.pairs import NO_IMAGES, AnchorPairDataModule, Batch, stack_pair
 from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.consistency.validation import ValidationPairs
 from tempcons.errors import ConfigError
 from tempcons.networks.image_generator import ImageGenerator
+from tempcons.networks.module_generator import unwrapped
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.training.module import PartialCheckpointModule, scheduled
 from tempcons.networks.training.muon import Muon, parameter_groups
@@ -58,6 +59,18 @@ class ConsistencyPhase(PartialCheckpointModule):
         if not hasattr(self, "flow_masks"):
             raise ConfigError(self.phase_name, "the Trainer has no FlowMaskCallback", "add one to its callbacks")
         return [self.flow_masks]
+
+    def on_save_checkpoint(self, checkpoint: dict[str, Any]) -> None:
+        """For a ModelCheckpoint, add ``codes`` (T, ...) and the ``generator``'s weights, which render this state."""
+        super().on_save_checkpoint(checkpoint)
+        pairs = getattr(self.trainer, "datamodule", None)
+        if self.trainer.checkpoint_callback and isinstance(pairs, AnchorPairDataModule):
+            checkpoint["codes"] = self.refine(pairs.dataset.codes)
+            checkpoint["generator"] = unwrapped(self.generator).state_dict()
+
+    def refine(self, codes: Tensor) -> Tensor:
+        """Return the codes that the generator renders for the phase's input codes. Only phase 1 changes them."""
+        return codes
 
     def render(self, codes: Tensor) -> Tensor:
         """Render the phase's current result for its input codes, without gradients, on the device of the codes."""

@@ -17,6 +17,7 @@ from tempcons.networks.training.settings import steps_for
 MONITORED = (*VALIDATION_KEYS, *VALIDATED)  # the keys by which callbacks can monitor the validation
 # The number of pairs for 32 frames. It grows as the default budget's steps do, so it costs the same fraction of a run.
 PAIRS, GROWTH = 7.5, 0.4
+ALL_UP_TO = 16  # frames; a few pairs of a short clip can be off by a third, and all its pairs cost little
 
 
 class ValidationPairs:
@@ -40,7 +41,8 @@ class ValidationPairs:
         errors = np.nan_to_num([_column(direct, name)[candidates] for name in self.errors]) + 1e-12
         # The root gives calm pairs a chance too, since a phase may add an error where there was none.
         sizes = np.sqrt((errors / errors.sum(1, keepdims=True)).sum(0))
-        chosen, weights = systematic_sample(sizes, steps_for(len(table.direct), PAIRS, GROWTH))
+        length = len(table.direct)
+        chosen, weights = systematic_sample(sizes, length if length <= ALL_UP_TO else steps_for(length, PAIRS, GROWTH))
         firsts = candidates[chosen]
         self.indices = np.union1d(firsts, firsts + bool(table.neighbours))
         self.positions = measured[self.indices]

@@ -182,3 +182,8 @@ def _blocks(module: nn.Module) -> list[nn.Module]:
         is_list = isinstance(child, nn.ModuleList | nn.ModuleDict)
         blocks += _blocks(child) or ([child] if not is_list and len(list(child.children())) > 1 else [])
     return blocks
+
+
+def unwrapped(generator: ImageGenerator) -> nn.Module:
+    """Return the user's module within a generator of the phases."""
+    return generator.module if isinstance(generator, ModuleGenerator) else generator

@@ -135,11 +135,11 @@ class CachedPhases(Phases):
         return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)
 
     def _cached(self, phase: str, depends: dict[str, Any], make: Any) -> Path:
-        with logged_stage(f"phase {phase[-1]}", self.describe_length(phase)):
+        with logged_stage(f"phase {phase[-1]}", lambda: self.describe_length(phase, folder)):
             depends = depends | self.key(phase)
             if self.validates:  # this is a stage of its own, which a run lists also if the phase is cached
                 _ = self.measurements.direct
-            folder = self.context.cache.get(phase, depends, make, resumable=True)
+            folder: Path = self.context.cache.get(phase, depends, make, resumable=True)
         replay_curve(self.log_id, phase, folder)
         self.report_guard(phase, self.context.cache.info(folder)["guard"], folder, Frames.open(folder / "frames.npy"))
         return folder

@@ -1,5 +1,7 @@
 """Validation estimates the final table, and works with Lightning's Trainer and callbacks."""
 
+import copy
+import re
 from dataclasses import replace
 
 import numpy as np
@@ -14,9 +16,11 @@ from tempcons.base.frames import Frames
 from tempcons.base.settings.components import Component
 from tempcons.consistency import sharpness_guard
 from tempcons.consistency.curves import load_curve
+from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.metrics.evaluate import Evaluator
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.consistency.validation import ValidationPairs, systematic_sample
+from tempcons.errors import ConfigError
 from tempcons.networks.training.run_log import RunLog
 
 NAMES = ("e_warp", "e_warp_lai2018", "lpips", "sharpness")
@@ -48,6 +52,19 @@ def test_a_few_pairs_estimate_a_video_whose_error_comes_in_bursts():
     for name in NAMES[:2]:
         assert estimate[name] == pytest.approx(table.measure(result).summary[name], rel=0.15)
         assert pairs.start[name] == pytest.approx(table.measure(direct).summary[name])
+
+
+def test_a_short_clip_is_validated_on_all_its_pairs():
+    random, source = np.random.default_rng(0), pan(speed=0, frames=16)[:, :32, :32]
+    direct, result = (
+        Frames((source + random.normal(size=source.shape) * random.uniform(1, 20, (16, 1, 1, 1))).astype(np.uint8))
+        for _ in range(2)
+    )
+    table = Evaluator(direct, [ZeroFlow()], None, 0, source=Frames(source))
+    pairs = ValidationPairs(table, table.measure(direct), np.arange(16))
+    estimate = pairs.estimate(pairs.evaluator.measure(result.select(pairs.positions)))
+    for name in NAMES[:2]:
+        assert estimate[name] == pytest.approx(table.measure(result).summary[name])
 
 
 def test_a_dominant_item_is_sampled_once_and_stands_only_for_itself():
@@ -101,6 +118,77 @@ def test_callbacks_stop_a_single_epoch_and_keep_its_best_state(tmp_path, devices
     result = phases_of(tiny_edited(), RECIPE, tmp_path, trainer=trainer).run("generator")["phase2"]
     assert load_curve(result.folder)[-1]["step"] == 4
     assert [path.name for path in (tmp_path / "run").rglob("*.ckpt")] == ["epoch=0-step=2.ckpt"]
+
+
+def keeping_the_best(folder, devices=1):
+    """The LPIPS to the direct edit grows as a phase trains, so the first validated state is the best."""
+    values = {"_target_": "pytorch_lightning.callbacks.ModelCheckpoint", "monitor": "val/lpips", "dirpath": str(folder)}
+    callbacks = {"best": Component(values | {"filename": "best", "save_last": True}, "best")}
+    return replace(CPU, devices=devices, callbacks=callbacks, restore_best=True)
+
+
+@pytest.mark.parametrize("devices", [1, pytest.param(2, marks=pytest.mark.slow)])
+@pytest.mark.usefixtures("fork_server")
+def test_each_phase_can_deliver_its_best_state_and_has_its_own_files(tmp_path, devices):
+    trainer = keeping_the_best(tmp_path / "kept", devices)
+    with RunLog([], tmp_path, {}) as log:
+        recipe = replace(RECIPE, mapper_init="zero")
+        phases = phases_of(tiny_edited(), recipe, tmp_path, trainer=trainer, log_id=log.id)
+        results = phases.run()
+    for name in ("phase1", "phase2"):
+        points = [point for point in load_curve(results[name].folder)[1:] if "val/lpips" in point]
+        best = min(points, key=lambda point: point["val/lpips"])
+        assert best is not points[-1] and validated(best) == in_table(phases, results[name].frames)
+        checkpoint = torch.load(tmp_path / "kept" / name / "best.ckpt", weights_only=True)
+        generator = copy.deepcopy(phases.video.generator)
+        generator.load_state_dict(checkpoint["generator"])
+        torch.testing.assert_close(generator(checkpoint["codes"]), results[name].generator(results[name].codes))
+        assert (tmp_path / "kept" / name / "last.ckpt").exists()
+    assert validated(log.last_values) == in_table(phases, results["phase2"].frames)
+    assert log.last_values["val/after_restore"] == 1
+    if devices == 1:  # the same cache doesn't give the best state to a run that asks for the last
+        last = phases_of(tiny_edited(), recipe, tmp_path, trainer=replace(trainer, restore_best=False)).run("latent")
+        assert not last["phase1"].codes.equal(results["phase1"].codes)
+
+
+def test_a_resumed_phase_remembers_its_best_state(tmp_path, monkeypatch):
+    recipe = replace(RECIPE, phase2=PhaseSettings(1e-3, 4, steps=2))
+
+    def tuned(run, cache):
+        trainer = keeping_the_best(tmp_path / run)
+        return phases_of(tiny_edited(), recipe, tmp_path / cache, trainer=trainer).run("generator")["phase2"]
+
+    def interrupt(module):
+        if module.current_epoch == 2:
+            raise KeyboardInterrupt
+
+    with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+        patch.setattr(GeneratorTunePhase, "on_train_epoch_start", interrupt)
+        tuned("run", "cache")
+    assert np.array_equal(*(tuned("run", cache).frames.take(slice(None)) for cache in ("cache", "other")))
+
+
+def test_restoring_the_best_state_needs_a_checkpoint_that_monitors(tmp_path):
+    with pytest.raises(ConfigError, match="needs a ModelCheckpoint that monitors"):
+        phases_of(tiny_edited(), RECIPE, tmp_path, trainer=replace(CPU, restore_best=True)).run()
+
+
+def test_the_log_gives_the_epochs_that_ran(tmp_path, caplog):
+    values = {"_target_": "pytorch_lightning.callbacks.EarlyStopping", "monitor": "val/e_warp", "min_delta": 1e9}
+    trainer = replace(CPU, callbacks={"stop": Component(values | {"patience": 1}, "stop")})
+    recipe = replace(RECIPE, phase1=PhaseSettings(0.02, 5, steps=1))
+    with caplog.at_level("INFO", "tempcons"):
+        phases_of(tiny_edited(), recipe, tmp_path, trainer=trainer).run("latent")
+    assert re.search(r"phase 1: done in .*stopped after 2 of 5 epochs", caplog.text)
+
+
+@pytest.mark.parametrize(("limit", "steps"), [(0.5, 2), (1.0, 4), (0.01, 1), (3, 3)])
+def test_a_limit_that_is_a_fraction_refers_to_the_phases_steps(tmp_path, limit, steps):
+    trainer = replace(CPU, arguments={"limit_train_batches": limit, "limit_val_batches": limit})
+    recipe = replace(RECIPE, phase2=PhaseSettings(1e-3, 1, steps=4))
+    result = phases_of(tiny_edited(), recipe, tmp_path, trainer=trainer).run("generator")["phase2"]
+    last = load_curve(result.folder)[-1]
+    assert last["step"] == steps and "val/e_warp" in last
 
 
 def test_the_trainers_arguments_can_choose_when_to_validate(tmp_path):

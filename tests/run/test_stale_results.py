@@ -84,6 +84,7 @@ WITHOUT_CASE = {
     "the tiny networks offer no other value": "family.generator family.size family.flow.weights metrics.identity",
     "they belong to an edit's file, which edit=... changes": "edit.layer edit.mobile edit.ffhq",
     "they act only with several processes": "phase1.divide_steps phase2.divide_steps",
+    "it needs a callback, and tests/consistency/test_validation.py has its case": "trainer.restore_best",
     "they need other files or processes": "codes clip.fps stitch.tuning trainer.devices",
 }
 CASES = [(run, change) for run, changes in CHANGES.items() for change in changes.split()]

@@ -2,7 +2,7 @@
 
 import logging
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 
@@ -22,8 +22,12 @@ _is_in_stage = ContextVar("is_in_stage", default=False)
 
 
 @contextmanager
-def logged_stage(name: str, note: str = "") -> Iterator[None]:
-    """Log how long a stage took, or that it was cached. A stage within another one gets no line of its own."""
+def logged_stage(name: str, note: str | Callable[[], str] = "") -> Iterator[None]:
+    """Log how long a stage took, or that it was cached. A stage within another one gets no line of its own.
+
+    Args:
+        note: follows in brackets. A function is called when the stage is done.
+    """
     if _is_in_stage.get():
         yield
         return
@@ -36,7 +40,7 @@ def logged_stage(name: str, note: str = "") -> Iterator[None]:
         _is_in_stage.reset(token)
     is_cached = StageReused in events and StageStarted not in events
     outcome = "from the cache" if is_cached else f"done in {time.monotonic() - began:.0f} s"
-    log.info("%s: %s%s", name, outcome, note and f" ({note})")
+    log.info("%s: %s%s", name, outcome, note and f" ({note() if callable(note) else note})")
 
 
 class TerminalHandler(logging.StreamHandler):

@@ -1,4 +1,4 @@
-"""Training callbacks: checkpoints, a step limit, and a log line and metrics for each epoch."""
+"""Training callbacks: checkpoints, a step limit, a log line and metrics for each epoch, and those that users add."""
 
 import json
 import logging
@@ -8,10 +8,14 @@ from typing import Any
 
 import pytorch_lightning as pl
 import torch
+from pytorch_lightning.callbacks import ModelCheckpoint
 
+from tempcons.base.cache import CHECKPOINT
 from tempcons.base.runtime.events import LoopProgress, emit
 from tempcons.base.runtime.progress import LOG_EVERY_S
+from tempcons.base.settings.components import TARGET, Component
 from tempcons.errors import ConfigError
+from tempcons.networks.training.settings import TrainerConfig
 
 log = logging.getLogger(__name__)
 
@@ -21,6 +25,9 @@ VALIDATION_KEYS = tuple(f"{prefix}/{name}" for prefix in ("val", "estimate") for
 # The keys of the training curve. Callbacks also get their values for each epoch, which are recorded under other names.
 CURVE_KEYS = ("train/", *VALIDATION_KEYS)
 SAVE_EVERY_S = 30.0
+BEST_CHECKPOINT = Path(CHECKPOINT, "best", "best.ckpt")  # relative to the folder of a fit
+# The arguments of a ModelCheckpoint that decide which state is the best.
+CRITERIA = ("monitor", "mode", "every_n_epochs", "every_n_train_steps", "save_on_train_epoch_end")
 
 
 class SaveEpoch(pl.Callback):
@@ -50,6 +57,13 @@ class SaveByTime(pl.Callback):
         if trainer.strategy.broadcast(time.monotonic() - self.saved_s >= self.interval_s):  # all processes must agree
             trainer.save_checkpoint(self.path)
             self.saved_s = time.monotonic()
+
+
+class BestState(ModelCheckpoint):
+    """Keeps the best state in the folder of the fit.
+
+    The user's own ModelCheckpoint writes into the run's folder. A resumed run has a new one, so it starts again there.
+    """
 
 
 class StopAfter(pl.Callback):
@@ -135,3 +149,55 @@ def load_epochs(folder: Path) -> list[dict[str, float]]:
     """Load a phase's losses and metrics per epoch. An epoch interrupted during measurement is missing."""
     path = folder / EPOCHS_FILE
     return [json.loads(line) for line in path.read_text(encoding="utf-8").splitlines()] if path.exists() else []
+
+
+def build_callbacks(config: TrainerConfig, folder: Path, phase: str) -> list[pl.Callback]:
+    """Create the user's callbacks for a phase, and a :class:`BestState` in ``folder`` if ``restore_best`` is set.
+
+    Raises:
+        ConfigError: a callback is wrong, or ``restore_best`` has no ModelCheckpoint to follow.
+    """
+    components = [_in_own_folder(callback, phase) for callback in config.callbacks.values()]
+    if config.restore_best:
+        path, criteria = folder / BEST_CHECKPOINT, _monitoring_checkpoint(config).values
+        values = {name: criteria[name] for name in CRITERIA if name in criteria}
+        values |= {"dirpath": str(path.parent), "filename": path.stem, "enable_version_counter": False}
+        components.append(Component({TARGET: f"{__name__}.BestState", "save_weights_only": True, **values}, "trainer"))
+    return list(map(_build, components))
+
+
+def restore_best(module: pl.LightningModule, folder: Path, name: str) -> None:
+    """Give a module the weights that :class:`BestState` kept; ConfigError if it has kept none."""
+    if not (path := folder / BEST_CHECKPOINT).exists():
+        finding = "trainer.restore_best is set, but the ModelCheckpoint saved no state"
+        raise ConfigError(name, finding, "let it save more often, or train for longer")
+    checkpoint = torch.load(path, "cpu", weights_only=True)
+    module.load_state_dict(checkpoint["state_dict"], strict=False)  # frozen networks aren't saved
+    log.info("%s: restored the best state, of step %d", name, checkpoint["global_step"])
+
+
+def _monitoring_checkpoint(config: TrainerConfig) -> Component:
+    monitoring = (config.callbacks[name] for name in config.monitored)
+    found = [callback for callback in monitoring if _is_checkpoint(callback)]
+    if not found:
+        remedy = "add '+callbacks.best={_target_:pytorch_lightning.callbacks.ModelCheckpoint,monitor:val/e_warp}'"
+        raise ConfigError("config", "trainer.restore_best needs a ModelCheckpoint that monitors a metric", remedy)
+    return found[0]  # as Lightning's ckpt_path="best" does
+
+
+def _is_checkpoint(callback: Component) -> bool:
+    return isinstance(target := callback.locate(), type) and issubclass(target, ModelCheckpoint)
+
+
+def _in_own_folder(callback: Component, phase: str) -> Component:
+    """Give a ModelCheckpoint a subfolder for each phase, whose files would otherwise have the same names."""
+    if not (_is_checkpoint(callback) and (folder := callback.values.get("dirpath"))):
+        return callback
+    return Component(callback.values | {"dirpath": f"{folder}/{phase}"}, callback.where)
+
+
+def _build(callback: Component) -> pl.Callback:
+    """Create a callback. One that monitors ``val/*`` acts after each validation, also within an epoch."""
+    if str(callback.values.get("monitor")).startswith("val/"):
+        return callback.build(pl.Callback, check_on_train_epoch_end=False, save_on_train_epoch_end=False)
+    return callback.build(pl.Callback)

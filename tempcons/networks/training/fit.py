@@ -23,7 +23,14 @@ from tempcons.base.cache import CHECKPOINT
 from tempcons.base.settings.components import TARGET, Component
 from tempcons.errors import ConfigError
 from tempcons.networks.image_generator import ImageGenerator
-from tempcons.networks.training.callbacks import EpochLog, EpochRecord, SaveEpoch, StopAfter
+from tempcons.networks.training.callbacks import (
+    EpochLog,
+    EpochRecord,
+    SaveEpoch,
+    StopAfter,
+    build_callbacks,
+    restore_best,
+)
 from tempcons.networks.training.processes import SpawnedDDP, relay_messages
 from tempcons.networks.training.settings import TrainerConfig
 
@@ -33,6 +40,7 @@ LAST_CHECKPOINT = Path(CHECKPOINT, "last.ckpt")  # relative to the folder of a f
 IGNORED_WARNINGS = (
     *(".*num_workers.*", ".*GPU available but.*", ".*in eval mode.*", ".*LeafSpec.*", ".*treespec.*"),
     ".*your dataloader is not resumable.*",  # the data module resumes it
+    ".*best exists and is not empty.*",  # the folder of the best state, in a resumed fit
 )
 
 
@@ -63,19 +71,20 @@ def fit(
     Raises:
         KeyboardInterrupt: stopped by the user; the checkpoint is kept.
     """
-    checkpoint = folder / LAST_CHECKPOINT
+    checkpoint, phase = folder / LAST_CHECKPOINT, name.split()[0]
     with warnings.catch_warnings(), preserve_determinism():
         for message in IGNORED_WARNINGS:
             warnings.filterwarnings("ignore", message=message)
+        users_callbacks = build_callbacks(trainer, folder, phase)
         runner = build_trainer(
             trainer,
             # The checkpoint is saved before ``callbacks`` run, so an error in one of them doesn't lose the epoch.
-            [StopAfter(steps), EpochLog(name, metric), SaveEpoch(checkpoint), *callbacks],
+            [StopAfter(steps), EpochLog(name, metric), SaveEpoch(checkpoint), *callbacks, *users_callbacks],
             max_epochs=epochs if steps < 0 else math.ceil(steps / len(data)),  # type: ignore[arg-type]
             limit_train_batches=epoch_steps,
             limit_val_batches=None if validates else 0,
             logger=logger,
-            default_root_dir=Path(trainer.root_dir, name.split()[0]) if trainer.root_dir else folder,
+            default_root_dir=Path(trainer.root_dir, phase) if trainer.root_dir else folder,
         )
         if checkpoint.exists():
             log.info("%s: resuming from %s", name, checkpoint)
@@ -85,19 +94,20 @@ def fit(
         with relay_messages(runner.strategy), _raise_on_interrupt(runner):
             runner.fit(module, data, ckpt_path=str(checkpoint) if checkpoint.exists() else None, weights_only=True)
     module.to("cpu")
+    if trainer.restore_best:
+        restore_best(module, folder, name)
 
 
 def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), **defaults: Any) -> pl.Trainer:
-    """Create a Trainer with the user's callbacks after these. The user's arguments win over ``defaults`` and ours.
+    """Create a Trainer with these callbacks. The user's arguments win over ``defaults`` and ours.
 
     Raises:
-        ConfigError: a callback or an argument is wrong.
+        ConfigError: an argument is wrong.
     """
     if config.arguments.get("deterministic") is True and config.uses_gpu:
         finding = "trainer.deterministic=true can't train on a GPU, where the gradient of a warp isn't deterministic"
         raise ConfigError("config", finding, "set +trainer.deterministic=warn")
-    callbacks = [*callbacks, *map(_build_callback, config.callbacks.values())]
-    callbacks.sort(key=lambda callback: isinstance(callback, EpochRecord))  # it records what all others log
+    callbacks = sorted(callbacks, key=lambda callback: isinstance(callback, EpochRecord))  # it records what others log
     has_bar = any(isinstance(callback, ProgressBar) for callback in callbacks)
     if not has_bar and config.arguments.get("enable_progress_bar", sys.stderr.isatty()):
         callbacks, has_bar = [*callbacks, RichProgressBar(leave=False)], True
@@ -121,13 +131,6 @@ def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), 
         num_sanity_val_steps=0,
     )
     return Component({TARGET: "pytorch_lightning.Trainer"} | ours | defaults | config.arguments, "trainer").build()
-
-
-def _build_callback(callback: Component) -> pl.Callback:
-    """Create a user's callback. One that monitors ``val/*`` acts after each validation, also within an epoch."""
-    if str(callback.values.get("monitor")).startswith("val/"):
-        return callback.build(pl.Callback, check_on_train_epoch_end=False, save_on_train_epoch_end=False)
-    return callback.build(pl.Callback)
 
 
 @contextmanager

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     import torch
 
 ALL_DEVICES = -1  # Lightning's value of ``devices`` for all GPUs
+LIMITS = ("limit_train_batches", "limit_val_batches")
 WARM_UP_FRACTION = 0.05  # of a fit's steps
 Schedule = Literal["constant", "cosine"]
 Precision = Literal["32-true", "bf16-mixed"]
@@ -61,6 +62,7 @@ class TrainerConfig:
     checkpointing: bool  # gradient checkpointing: recompute the generator's blocks in the backward pass
     workers: int  # data loader processes; 0 loads in the main process
     # For the two phases only:
+    restore_best: bool = False  # end with the state that the ModelCheckpoint among the callbacks found best
     arguments: dict[str, Any] = field(default_factory=dict)  # any others of Lightning's Trainer
     callbacks: dict[str, Component] = field(default_factory=dict)
     root_dir: str | None = field(default=None, compare=False)  # where these write their files; a run's folder
@@ -84,6 +86,10 @@ class TrainerConfig:
         check_number("trainer.devices", None if self.devices == ALL_DEVICES else self.devices, 1)
         check_number("trainer.workers", self.workers, 0)
         check_number("trainer.num_threads", self.num_threads, 1)
+        for name in LIMITS:
+            limit = self.arguments.get(name) or 0
+            if not isinstance(limit, int | float) or limit < 0 or (limit > 1 and limit % 1):
+                raise ConfigError("config", f"trainer.{name} = {limit}", "give a fraction up to 1.0, or a whole number")
 
     @property
     def uses_gpu(self) -> bool:
@@ -113,9 +119,9 @@ class TrainerConfig:
 
     def alone(self) -> TrainerConfig:
         """Return these settings for other fits than the phases: one device, and none of the user's additions."""
-        return replace(self, devices=1, arguments={}, callbacks={}, root_dir=None)
+        return replace(self, devices=1, restore_best=False, arguments={}, callbacks={}, root_dir=None)
 
     def cache_key(self) -> dict[str, Any]:
         """Return the settings that may change results by more than rounding."""
         additions = component_key({"arguments": self.arguments, "callbacks": self.callbacks})
-        return {"precision": self.used_precision, "devices": self.device_count, **additions}
+        return {"precision": self.used_precision, "devices": self.device_count, "best": self.restore_best, **additions}

@@ -10,9 +10,9 @@ from tempcons.base.frames import Frames
 from tempcons.base.runtime.machine import environment
 from tempcons.base.runtime.new_files import all_or_nothing
 from tempcons.consistency.edited_video import STAGES
-from tempcons.consistency.method import Outcome, unwrapped
+from tempcons.consistency.method import Outcome
 from tempcons.consistency.result_file import StoredResult, write_results
-from tempcons.networks.module_generator import ModuleGenerator
+from tempcons.networks.module_generator import ModuleGenerator, unwrapped
 from tempcons.networks.training.run_log import write_curves
 from tempcons.run.metrics.columns import columns_of
 from tempcons.run.metrics.crops import metric_conditions

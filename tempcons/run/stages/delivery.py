@@ -11,8 +11,8 @@ from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.base.settings.help import program
 from tempcons.consistency.edited_video import MOVED
-from tempcons.consistency.method import unwrapped
 from tempcons.consistency.result_file import StoredResult, write_results
+from tempcons.networks.module_generator import unwrapped
 from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.report.report import Run, provenance, write_report
 from tempcons.run.report.summary import print_metrics
