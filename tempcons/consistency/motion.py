@@ -31,7 +31,9 @@ FLOW_SIGMA = 0.5  # the flow's blur, in px at GRID; a less smooth warp puts kink
 # flow gets this blur instead.
 RIGID_SIGMA = 4.0
 BORDER_PX = 3  # the warp fades out over this many px at GRID towards the border, as nothing lies beyond it
-PULL = 0.015  # weight of r_t^2; a correction fades within about eight frames
+# The weight of r_t^2. A correction fades within about 16 frames. With more, a slow motion of the head is lost, and with
+# less, the flows' errors add up until they bend the face.
+PULL = 0.004
 # The largest root mean square of a frame's warp, as a fraction of the side. In a fast turn of the head, the flows
 # differ by far more than a wobble, and a warp that made up for all of it would bend the face.
 MAX_WARP = 0.01
