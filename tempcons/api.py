@@ -28,7 +28,7 @@ class Result:
         folder: contains all output files.
         video: the edited clip or photo. Without compositing, the aligned crops side by side.
         report: a page that compares the source, the direct edit and the result. Not written for photos.
-        metrics: the metrics of the result.
+        metrics: the metrics of the result, and for an edit the last value of all else that the run logged.
 
     Example:
         >>> import tempcons

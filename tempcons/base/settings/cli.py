@@ -21,7 +21,8 @@ SWEEP_FLAGS = ("-m", "--multirun")
 TEMPLATE_SETTINGS = {
     "trainer.max_epochs": "each phase has its own: phase1.epochs and phase2.epochs",
     "tags": "set logger.tags=[a,b]",
-    "ckpt_path": "repeat the command to resume a stopped run; tempcons.load(FOLDER) loads a finished one",
+    "ckpt_path": "repeat the command to resume a stopped run; trainer.restore_best=true delivers the best checkpoint, "
+    "and tempcons.load(FOLDER) loads a finished run",
     "task_name": "set logger.name or sweep.name",
     "model": "family chooses the networks, and recipe the losses",
     "data": "set clip.path, or codes",
