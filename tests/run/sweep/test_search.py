@@ -33,6 +33,7 @@ def search(tmp_path, capsys, monkeypatch):
     return run
 
 
+@pytest.mark.slow
 def test_pareto_finds_the_front_of_e_warp_and_lpips(search, tmp_path):
     ended, tried, best = search("pareto")
     assert ended.code == 0 and "minimize e_warp, minimize lpips" in ended.out
@@ -41,6 +42,7 @@ def test_pareto_finds_the_front_of_e_warp_and_lpips(search, tmp_path):
     assert results.read_text(encoding="utf-8").count("alpha:") == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "choose"),
     [
@@ -57,6 +59,7 @@ def test_each_objective_has_its_direction_unless_the_user_chooses_one(search, tm
     assert ended.code == 0 and best == [choose(tried)] and str(best[0]) in results.read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "message", "trials"),
     [
