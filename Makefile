@@ -112,4 +112,5 @@ figures: $(RUNNABLE)
 lint: $(INSTALLED)
 	$(RUN)/ruff check .
 	$(RUN)/ruff format --check .
+	$(RUN)/lint-imports --no-cache --no-logo
 	$(RUN)/mypy tempcons train.py experiments

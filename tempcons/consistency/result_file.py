@@ -1,6 +1,6 @@
 """The file that stores a result: its codes, the weights that differ from the original ones, its warp and metrics.
 
-It is a safetensors file, so reading it runs no code. docs/develop.md describes the format.
+It is a safetensors file, so reading it runs no code. docs/own_model.md describes the format.
 """
 
 import hashlib
@@ -146,7 +146,7 @@ def _find(folder: Path, layer: int | str) -> Path:
         raise InputError("load", finding, "give the folder of one run or job, such as outputs/latest")
     if not (paths := _paths(folder)):
         remedy = (
-            f"for a run of an earlier release, tempcons repeat {shlex.quote(str(folder))} gives one that loads. "
+            f"for a run from before 1.0, tempcons repeat {shlex.quote(str(folder))} gives one that loads. "
             "A draft, a photo and an edit that needs no generator store no result"
         )
         raise InputError("load", f"{folder} has no {FIRST_FILE}", remedy)
