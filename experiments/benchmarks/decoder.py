@@ -72,9 +72,13 @@ def steadied_videos(source: np.ndarray, edit: np.ndarray, settings: list[str]) -
     steady = np.stack(list(steady_frames(videos, [survey_scene(videos, range(len(direct)))]))).round().astype(np.uint8)
     solved = time.process_time()
     result = tempcons.make_consistent(decoder, latents, *settings, source=to_images(source))
-    seconds = {"steady": solved - started, "both phases": time.process_time() - solved}
-    phases = {"phase 1": decode(decoder, result.codes), "both phases": to_frames(result.frames)}
-    return {"direct": direct, "source": source, "steady": steady, **phases}, seconds
+    seconds = {"steady": solved - started, "motion step": time.process_time() - solved}
+    stages = {
+        "phase 1": decode(decoder, result.codes),
+        "phase 2": to_frames(result.frames),
+        "motion step": to_frames(result.moved_frames),
+    }
+    return {"direct": direct, "source": source, "steady": steady, **stages}, seconds
 
 
 def score(videos: dict[str, np.ndarray]) -> pd.DataFrame:
