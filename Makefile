@@ -1,11 +1,13 @@
 # make demo    a sketch of the demo clip, frame by frame and after the phases; DEMO_ARGS="edit=beard" runs that instead
-# make test    the fast tests, and one real journey for each thing that the README shows; PYTEST_ARGS="-k warp" picks some
-# make test-quick   only the fast tests
-# make test-all     all tests; it installs the extras
-# make test-gpu     the tests of the simulated GPU, on a real one; they are skipped without it
-# make lint    ruff and mypy
+# make test    the method, the settings, and one journey for each command; PYTEST_ARGS="-k warp" picks some
+# make test-quick     the same without the journeys
+# make test-all       all tests; it installs the extras
+# make test-settings  the tests of the settings, without the caches that make the tests fast
+# make test-gpu       the tests of the simulated GPU, on a real one; they are skipped without it
+# make lint    ruff, import-linter and mypy; make format mends what ruff can
+# make docs    the manual and the API reference as a website, in build/site; any warning fails it
 # make setup   only the virtual environment, with the tools of tests and lint, and the files that it needs
-# make figures CLIPS=FOLDER   measure the tables of docs/results.md, or only TABLES="table1 styles"; SCALE=full takes three seeds
+# make figures CLIPS=FOLDER   measure the tables of the manual, or only TABLES="table1 styles"; SCALE=full takes three seeds
 # TORCH chooses PyTorch's build: cpu is much smaller, cu126 suits older GPUs and drivers (docs/gpus.md). The environment
 # keeps its build until you give another; TORCH= returns to the default one.
 
@@ -16,12 +18,14 @@ PYTEST_ARGS ?=
 CLIPS ?= clips
 SCALE ?= small
 TABLES ?=
+SITE ?= build/site
 UV ?= $(shell command -v uv)
 
 RUN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed
 RUNNABLE := $(VENV)/.runnable
 WITH_EXTRAS := $(VENV)/.extras
+WITH_DOCS := $(VENV)/.docs
 TORCH_FILE := $(VENV)/.torch
 LAST_TORCH := $(shell cat $(TORCH_FILE) 2>/dev/null)
 TORCH ?= $(LAST_TORCH)
@@ -33,6 +37,10 @@ PIP := $(RUN)/python -m pip install --disable-pip-version-check
 # Only uv can choose a build of PyTorch by its name.
 USED_UV := $(or $(UV),$(if $(TORCH),$(RUN)/uv))
 INSTALL := $(if $(USED_UV),$(USED_UV) pip install --python $(RUN)/python $(TORCH:%=--torch-backend=%),$(PIP)) -c requirements.txt -e
+# This ends a step of the installation, and shows its output only if it fails.
+LOG := $(VENV)/setup.log
+QUIETLY := > $(LOG) 2>&1 || { cat $(LOG) >&2; \
+	echo "error: setup: the installation failed; mend what the output above names, and repeat the command" >&2; exit 1; }
 
 # The oldest and the newest Python that work, as in pyproject.toml.
 OLDEST := 3.11
@@ -43,7 +51,7 @@ CHECK_VERSION := import sys; low, high = (tuple(map(int, v.split("."))) for v in
 REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
 
 .DEFAULT_GOAL := demo
-.PHONY: setup demo test test-quick test-all test-gpu lint figures bytecode venv-rebuild torch-switch
+.PHONY: setup demo test test-quick test-all test-settings test-gpu lint format docs figures bytecode venv-rebuild torch-switch
 
 setup: $(INSTALLED)
 
@@ -58,37 +66,49 @@ venv-rebuild:
 	@test -f $(VENV)/pyvenv.cfg || test -z "$$(ls -A $(VENV) 2>/dev/null)" || { \
 		echo "error: setup: $(VENV) is not a virtual environment; remove it, or: make VENV=FOLDER" >&2; exit 1; }
 	@test ! -f $(VENV)/pyvenv.cfg || echo "setup: $(VENV) is broken or not of Python $(OLDEST) to $(NEWEST); replacing it"
-	$(PYTHON) -m venv --clear $(VENV)
+	@echo "setup: creating the virtual environment $(VENV)"
+	@$(PYTHON) -m venv --clear $(VENV)
 
 # Installers take any build of the right version for the one that is asked for, so the old one is removed: after a dry
 # run has found the new one.
 $(RUNNABLE): pyproject.toml requirements.txt $(REBUILD) $(SWITCH)
-	$(if $(filter $(RUN)/uv,$(USED_UV)),$(PIP) uv)
+	@echo "setup: installing PyTorch and the other packages. The first time, this downloads up to 3.5 GB and takes minutes."
+	@echo "setup: to watch it, run: tail -f $(LOG)"
+	@$(if $(filter $(RUN)/uv,$(USED_UV)),$(PIP) uv $(QUIETLY))
 ifdef SWITCH
-	$(if $(TORCH),$(INSTALL) . --dry-run --quiet --reinstall-package torch --reinstall-package torchvision)
-	rm -f $@
-	$(RUN)/python -m pip uninstall --quiet --yes torch \
-		$$($(RUN)/python -m pip list --disable-pip-version-check --format=freeze | cut -d= -f1 | grep -E '$(TORCH_PACKAGES)')
+	@$(if $(TORCH),$(INSTALL) . --dry-run --reinstall-package torch --reinstall-package torchvision $(QUIETLY))
+	@rm -f $@
+	@$(RUN)/python -m pip uninstall --yes torch \
+		$$($(RUN)/python -m pip list --disable-pip-version-check --format=freeze | cut -d= -f1 | grep -E '$(TORCH_PACKAGES)') \
+		$(QUIETLY)
 endif
-	echo "$(TORCH)" > $(TORCH_FILE)
-	$(INSTALL) .
-	touch $@
+	@echo "$(TORCH)" > $(TORCH_FILE)
+	@$(INSTALL) . $(QUIETLY)
+	@touch $@
+	@echo "setup: tempcons is installed. To use it without make, run: source $(RUN)/activate"
 
 $(INSTALLED): $(RUNNABLE)
-	$(INSTALL) ".[dev]"
-	$(RUN)/python -m tempcons weights fetch alexnet demo-clip eye-landmarks face-detector face-mesh hand-landmarks mobilestylegan-ffhq palm-detector person-segmenter
-	touch $@
+	@echo "setup: installing the tools for tests and lint"
+	@$(INSTALL) ".[dev]" $(QUIETLY)
+	@$(RUN)/python -m tempcons weights fetch alexnet demo-clip eye-landmarks face-detector face-mesh hand-landmarks mobilestylegan-ffhq palm-detector person-segmenter
+	@touch $@
 
 $(WITH_EXTRAS): $(INSTALLED)
-	$(INSTALL) ".[app,clip,cluster,dashboard,sweeps]"
-	touch $@
+	@echo "setup: installing the extras"
+	@$(INSTALL) ".[app,clip,cluster,dashboard,sweeps]" $(QUIETLY)
+	@touch $@
+
+$(WITH_DOCS): $(RUNNABLE)
+	@echo "setup: installing Sphinx"
+	@$(INSTALL) ".[docs]" $(QUIETLY)
+	@touch $@
 
 demo: $(RUNNABLE)
 	$(RUN)/python train.py $(DEMO_ARGS)
 
 # The tests start many processes. Where PYTHONDONTWRITEBYTECODE is set, each would compile the package again.
 bytecode: $(INSTALLED)
-	$(RUN)/python -m compileall -q tempcons
+	@$(RUN)/python -m compileall -q tempcons
 
 # One thread for each process: more would fight over the cores.
 PYTEST := OMP_NUM_THREADS=1 $(RUN)/python -m pytest -n 2 --dist loadfile
@@ -102,6 +122,9 @@ test-quick: $(INSTALLED) bytecode
 test-all: $(WITH_EXTRAS) bytecode
 	$(PYTEST) $(PYTEST_ARGS)
 
+test-settings: $(INSTALLED) bytecode
+	TEMPCONS_TEST_CACHES=0 $(PYTEST) -m settings $(PYTEST_ARGS)
+
 # One process, so that the tests don't share the GPU's memory. TF32 is off, as some compare its results with the CPU's.
 test-gpu: $(INSTALLED) bytecode
 	TEMPCONS_TEST_GPU=1 NVIDIA_TF32_OVERRIDE=0 $(RUN)/python -m pytest -m gpu -rfEs $(PYTEST_ARGS)
@@ -114,3 +137,12 @@ lint: $(INSTALLED)
 	$(RUN)/ruff format --check .
 	$(RUN)/lint-imports --no-cache --no-logo
 	$(RUN)/mypy tempcons train.py experiments
+
+format: $(INSTALLED)
+	$(RUN)/ruff check --fix-only .
+	$(RUN)/ruff format .
+
+# All pages are read again, because a changed heading can break a link on an unchanged page.
+docs: $(WITH_DOCS)
+	$(RUN)/sphinx-build --quiet --fail-on-warning --fresh-env --conf-dir docs/site . $(SITE)
+	@echo "docs: open $(SITE)/index.html"

@@ -78,7 +78,7 @@ def test_make_replaces_an_environment_that_is_too_old_or_broken(tmp_path, prelud
         (venv / name).touch()
     process = make_setup(fake_python(tmp_path / "python"), venv)
     assert process.returncode == 0
-    assert [f"ran -m {command}" in process.stdout for command in ("venv --clear", "pip install")] == [not is_kept] * 2
+    assert ["ran -m venv --clear" in process.stdout, (venv / "setup.log").exists()] == [not is_kept] * 2
 
 
 @needs_make

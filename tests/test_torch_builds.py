@@ -1,4 +1,4 @@
-"""``make TORCH=...`` with fake installers: a changed build replaces the old one, and the environment keeps it."""
+"""``make`` with fake installers: it is quiet unless they fail, and a changed ``TORCH`` replaces the old build."""
 
 import shutil
 import subprocess
@@ -12,13 +12,13 @@ ROOT = Path(__file__).parent.parent
 needs_make = pytest.mark.skipif(not shutil.which("make"), reason="make isn't installed")
 BUILD = ("torchvision", "triton", "cuda-toolkit", "nvidia-cublas", "nvidia-nccl-cu13", "nvidia-nvtx")
 OTHERS = ("numpy", "torchmetrics", "pytorch-lightning", "nvidia-ml-py")
-# Stands for Python and for uv. It fails if its arguments match the pattern in $FAIL.
+# Stands for Python and for uv. It records its calls, and fails if its arguments match the pattern in $FAIL.
 FAKE = f"""#!/bin/sh
 case "$*" in
   -c*) ;;
   *"pip list"*) printf '%s==1\\n' torch {" ".join(BUILD + OTHERS)};;
-  $FAIL) exit 1;;
-  *) echo "ran $*";;
+  $FAIL) echo "Collecting torch"; echo "No space left" >&2; exit 1;;
+  *) echo "ran $*" | tee -a "$(dirname "$0")/calls";;
 esac
 """
 
@@ -36,14 +36,33 @@ def venv(tmp_path, monkeypatch) -> Path:
     return tmp_path
 
 
+def make_demo(venv: Path, *variables: str) -> subprocess.CompletedProcess:
+    command = ["make", "--no-print-directory", "demo", f"VENV={venv}", "UV=", *variables]
+    return subprocess.run(command, cwd=ROOT, capture_output=True, encoding="utf-8")
+
+
 def installer_calls(venv: Path, *variables: str, fails: bool = False) -> list[str]:
     """Run ``make demo``, and return the calls of pip and uv that succeeded, apart from the one that installs uv."""
-    process = subprocess.run(
-        ["make", "demo", f"VENV={venv}", "UV=", *variables], cwd=ROOT, capture_output=True, encoding="utf-8"
-    )
+    (calls := venv / "bin" / "calls").write_bytes(b"")
+    process = make_demo(venv, *variables)
     assert bool(process.returncode) == fails, process.stderr
-    calls = (line for line in process.stdout.splitlines() if line.startswith("ran ") and " pip " in line)
-    return [call for call in calls if not call.endswith(" uv")]
+    return [call for call in calls.read_text("utf-8").splitlines() if " pip " in call and not call.endswith(" uv")]
+
+
+@needs_make
+@pytest.mark.parametrize("change", ["--what-if=requirements.txt", "TORCH=cpu"])
+def test_the_installation_prints_a_few_lines_and_logs_the_rest(venv, change):
+    process = make_demo(venv, change)
+    lines = [line for line in (process.stdout + process.stderr).splitlines() if "train.py" not in line]
+    assert 0 < len(lines) < 5 and all(line.startswith("setup: ") for line in lines)
+    assert "pip install" in (venv / "setup.log").read_text("utf-8")
+
+
+@needs_make
+def test_a_failed_installation_prints_its_whole_output_and_starts_no_run(venv):
+    process = make_demo(venv, "--what-if=requirements.txt", "FAIL=*-e .")
+    assert process.returncode and process.stderr.startswith("Collecting torch\nNo space left\nerror: setup: ")
+    assert "train.py" not in process.stdout
 
 
 @needs_make
@@ -52,7 +71,7 @@ def test_a_changed_build_replaces_the_old_one(venv):
     for build in ("cpu", "cu126"):
         dry_run, removal, installation = installer_calls(venv, f"TORCH={build}")
         assert "--dry-run" in dry_run and f"--torch-backend={build} " in dry_run
-        assert removal.partition("uninstall --quiet --yes ")[2].split() == ["torch", *BUILD]
+        assert removal.partition("uninstall --yes ")[2].split() == ["torch", *BUILD]
         assert f"--torch-backend={build} " in installation and "--dry-run" not in installation
         assert installer_calls(venv, f"TORCH={build}") == []
     removal, installation = installer_calls(venv, "TORCH=")
