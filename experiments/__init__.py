@@ -1,10 +1,6 @@
 """Scripts around tempcons, which are not installed with it. Run them from the checkout with ``python -m``.
 
-paper        reproduces the paper's experiments
-weights      trains the bundled weights
-benchmarks   measures quality and speed
-
-``figures`` writes what the first and the last have measured into the manual, and renders its pictures.
+README.md describes the folders.
 """
 
 import sys

@@ -13,6 +13,6 @@ def find_clip(clips: Path, name: str) -> Path:
     named = (path for path in sorted(clips.rglob("*")) if path.stem == name and path.is_file())
     path = max(named, key=lambda path: path.suffix.lower() in VIDEO_SUFFIXES, default=None)
     if path is None:
-        remedy = "get it as docs/results.md says, or give benchmarks.quality your own list with --pairs"
+        remedy = "get it as experiments/README.md says, or give benchmarks.quality your own list with --pairs"
         raise InputError("clips", f"no clip {name} in {clips}", remedy)
     return path.absolute()

@@ -120,6 +120,7 @@ def make_consistent(
             result's ``moved_frames`` their motion, and make "domain=in" the default.
         sample_codes: maps a count n and a ``torch.Generator`` to typical codes (n, ...), which set the scale of phase
             1's steps and of L_r (Eq. 7). By default the generator's method of this name, or codes around the clip's.
+            It is called with the module on the CPU first, and on the GPU if that fails.
 
     Raises:
         TempconsError: invalid input or settings, or training diverged.

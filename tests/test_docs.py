@@ -1,4 +1,4 @@
-"""The README and the docs agree with the code: their links, paths, names and the reference."""
+"""The README and the docs agree with the code: their paths, names and the reference. Sphinx checks the links."""
 
 import dataclasses
 import re
@@ -23,8 +23,7 @@ from tempcons.networks.training.logger_settings import WandbConfig
 from tempcons.run.config import Config
 
 README, REFERENCE = ROOT / "README.md", ROOT / "docs" / "reference.md"
-PAGES = [README, *sorted((ROOT / "docs").glob("*.md"))]
-CARDS = sorted((ROOT / "tempcons" / "assets").rglob("*.md"))
+PAGES = [README, ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
 CODE_BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
 SOURCE_SUFFIXES = (".py", ".yaml", ".js", ".html", ".toml")
 # Fields of Config that are derived, or that the reference lists as groups.
@@ -56,12 +55,6 @@ def code_blocks(page: Path) -> str:
 
 def inline_code(text: str) -> list[str]:
     return re.findall(r"`([^`]+)`", text)
-
-
-def anchors(page: Path) -> set[str]:
-    """Return the anchors that GitHub derives from a page's headings."""
-    headings = re.findall(r"^#+ (.+)", prose(page), re.MULTILINE)
-    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
 @cache
@@ -108,19 +101,6 @@ def reference_rows(first_column: str) -> list[dict[str, list[str]]]:
         rows += [dict(zip(header, map(inline_code, cells), strict=True)) for cells in body]
     assert rows
     return rows
-
-
-@pytest.mark.parametrize("page", PAGES + CARDS, ids=lambda page: str(page.relative_to(ROOT)))
-def test_links_resolve(page):
-    for link in re.findall(r"\]\((?!https?:)([^)]+)\)", prose(page)):
-        file, _, anchor = link.partition("#")
-        target = page.parent / file if file else page
-        assert target.exists(), link
-        assert not anchor or anchor in anchors(target), link
-
-
-def test_readme_links_every_page():
-    assert [page.name for page in PAGES[1:] if f"(docs/{page.name})" not in read(README)] == []
 
 
 @each_page

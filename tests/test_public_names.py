@@ -14,10 +14,9 @@ PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md")), *sorted((ROO
 
 
 @pytest.mark.parametrize("name", tempcons.__all__)
-def test_a_public_name_is_defined_documented_and_in_the_reference(name):
+def test_a_public_name_is_defined_and_documented(name):
     value = getattr(tempcons, name)
     assert value.__name__ == name and value.__doc__ and name in dir(tempcons)
-    assert f"`{name}`" in (ROOT / "docs" / "reference.md").read_text(encoding="utf-8")
 
 
 def test_type_checkers_may_read_the_package():
@@ -25,9 +24,7 @@ def test_type_checkers_may_read_the_package():
 
 
 def test_importing_the_package_loads_no_large_library():
-    code = (
-        "import sys, tempcons as t; t.errors, t.api.compose, t.edit, t.make_consistent; print(*sys.modules)"
-    )
+    code = "import sys, tempcons as t; t.errors, t.api.compose, t.edit, t.make_consistent; print(*sys.modules)"
     modules = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
     assert not {"torch", "numpy", "hydra"} & set(modules)
 

@@ -1,5 +1,5 @@
 # MobileStyleGAN, a small student of the paper's generator that reads the same codes and runs on a CPU.
-# `make setup` downloads it. It is for research and evaluation only (README.md).
+# `make setup` downloads it. It is for research and evaluation only (docs/licences.md).
 name: mobile
 generator: mobilestylegan-ffhq
 size: null  # px: 256, 512 or 1024; null: 256 on a CPU, 512 on a GPU

@@ -1,4 +1,4 @@
-"""Compare ``tempcons steady`` with other ways to remove flicker (the table in docs/results.md).
+"""Compare ``tempcons steady`` with other ways to remove flicker (the table in docs/steady.md).
 
 python -m experiments.benchmarks.compare_deflicker original.mp4 edited.mp4 --published STIT=stit.mp4
 

@@ -1,4 +1,4 @@
-"""Compare ``tempcons steady`` with a published result on a whole scene (the table in docs/results.md).
+"""Compare ``tempcons steady`` with a published result on a whole scene (the table in docs/steady.md).
 
 python -m experiments.benchmarks.scenes edited.mp4 --original original.mp4 --published theirs.mp4
 

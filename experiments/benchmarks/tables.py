@@ -51,6 +51,9 @@ PAINTED = "hat", "clothes", "restyled"
 TIMED_RUNS = {"default": [], "style": ["edit=nada_sketch", "phase=both"]}
 STAGES = {"inversion": ["rough_codes", "codes", "invert"], "phases": ["target", "phase1", "phase2", "motion"]}
 TOTALS = bench.UNTIL_VIDEO, bench.WHOLE, bench.PROCESSOR, bench.MEMORY, bench.DISK
+STEADY = "tempcons steady"
+KEYFRAME_COLUMNS = "reached", "spill", "lip sync", "their lip sync"
+RESTYLED_COLUMNS = "closeness", "flicker", "their flicker"
 CSV = "scores.csv"
 
 
@@ -64,7 +67,7 @@ def count_frames(path: Path) -> int:
     return len(probe(path).timestamps_s)
 
 
-def as_measured(title: str, rows: pd.DataFrame, decimals: int = 2) -> str:
+def as_measured(title: str, rows: pd.DataFrame, decimals: int) -> str:
     """Format raw rows as they are; ``title`` is the column that names them."""
     cells = rows.drop(columns=ORIGIN).set_index(title).astype(object)
     shown = cells.map(lambda value: f"{value:.{decimals}f}" if isinstance(value, float) else value, na_action="ignore")
@@ -136,6 +139,19 @@ def keyframe_jobs(example: str, cases: Sequence[str], options: Options) -> Itera
     )
 
 
+def keyframe_table(columns: Sequence[str], rows: pd.DataFrame) -> str:
+    """Format the median and the range of some columns, over the cases that have a single keyframe."""
+    scores = rows.loc[~rows["clip"].str.contains(":"), list(columns)]
+    summary = {"median": scores.median(), "lowest": scores.min(), "highest": scores.max()}
+    return markdown(f"{len(scores)} clips", {name: dict(values) for name, values in summary.items()})
+
+
+def by_video(rows: pd.DataFrame) -> dict[str, pd.DataFrame]:
+    """Split raw rows by the method in their column "clip, video". Each method's scores are indexed by job."""
+    videos = rows["clip, video"].str.partition(", ")[2]
+    return {str(video): group.set_index("job").select_dtypes("number") for video, group in rows.groupby(videos)}
+
+
 def steady_jobs(options: Options) -> Iterator[Job]:
     """Other tools' edits, made steady by ``tempcons steady`` and by FFmpeg, and the published results."""
 
@@ -152,6 +168,17 @@ def steady_jobs(options: Options) -> Iterator[Job]:
     return (Job(name, partial(commands, name), partial(read, name), is_timed=True) for name in PER_FRAME_EDITS)
 
 
+def steady_table(rows: pd.DataFrame) -> str:
+    """Format the median of each method that we ran, and our worst figures, with errors as fractions of the edit's."""
+    videos = by_video(rows)
+    edit, cells = videos["edit"], {}
+    for name in "ffmpeg deflicker", "ffmpeg tmedian", STEADY:
+        videos[name][["near", "far"]] /= edit[["near", "far"]]
+        cells[f"{name}, median"] = dict(videos[name].median())
+    cells[f"{STEADY}, worst"] = dict(videos[STEADY].max()) | dict(videos[STEADY][["detail", "kept"]].min())
+    return markdown(f"{len(edit)} edits", cells)
+
+
 def scene_jobs(options: Options) -> Iterator[Job]:
     """Whole scenes, made steady by ``tempcons steady`` and by a published method."""
 
@@ -161,10 +188,24 @@ def scene_jobs(options: Options) -> Iterator[Job]:
         return [script("scenes", options.clip(f"{name}_edit"), *original, *published, "--csv", folder / CSV)]
 
     def read(name: str, folder: Path) -> Iterator[Row]:
-        rows = pd.read_csv(folder / CSV, index_col=0).rename({"ours": "tempcons steady", "published": SCENES[name]})
+        rows = pd.read_csv(folder / CSV, index_col=0).rename({"ours": STEADY, "published": SCENES[name]})
         return ({"clip, video": f"{name}, {video}", **dict(row)} for video, row in rows.iterrows())
 
     return (Job(name, partial(commands, name), partial(read, name)) for name in SCENES)
+
+
+def scene_table(rows: pd.DataFrame) -> str:
+    """Format a row for each scene that has a published result, with our score before that result's."""
+    videos = by_video(rows)
+    cells = {
+        f"{scene}, {method}": {
+            name: f"{ours:.2f}/{videos[method].loc[scene, name]:.2f}"
+            for name, ours in videos[STEADY].loc[scene].dropna().items()
+        }
+        for scene, method in SCENES.items()
+        if method in videos and scene in videos[method].index
+    }
+    return markdown("clip, published method", cells)
 
 
 def decoder_jobs(options: Options) -> Iterator[Job]:
@@ -237,10 +278,15 @@ KEYFRAMES = f"python -m {__package__}.keyframes FOLDER OUT"
 TABLES = (
     Table("published", published_jobs, published_table, "tempcons compare SOURCE VIDEO...", in_manual=False),
     Table("people", people_jobs, people_table, "python train.py clip.path=CLIP edit=EDIT", in_manual=False),
-    Table("keyframes", partial(keyframe_jobs, "hat", ["all", "hat:44:64"]), partial(as_measured, "clip"), KEYFRAMES),
-    Table("restyled", partial(keyframe_jobs, "rainbow", []), partial(as_measured, "clip"), KEYFRAMES),
-    Table("steady", steady_jobs, partial(as_measured, "clip, video"), f"python -m {__package__}.compare_deflicker"),
-    Table("scenes", scene_jobs, partial(as_measured, "clip, video"), f"python -m {__package__}.scenes"),
+    Table(
+        "keyframes",
+        partial(keyframe_jobs, "hat", ["all", "hat:44:64"]),
+        partial(keyframe_table, KEYFRAME_COLUMNS),
+        KEYFRAMES,
+    ),
+    Table("restyled", partial(keyframe_jobs, "rainbow", []), partial(keyframe_table, RESTYLED_COLUMNS), KEYFRAMES),
+    Table("steady", steady_jobs, steady_table, f"python -m {__package__}.compare_deflicker"),
+    Table("scenes", scene_jobs, scene_table, f"python -m {__package__}.scenes"),
     Table("decoder", decoder_jobs, decoder_table, f"python -m {__package__}.decoder SOURCE EDIT"),
     Table(
         "runs",

@@ -1,12 +1,12 @@
-"""Measure the tables of docs/results.md at the checked-out commit, and write them there and into the README.
+"""Measure the manual's tables at the checked-out commit, and write them into its pages.
 
     python -m experiments.figures CLIPS                      all tables of the manual; takes hours
     python -m experiments.figures CLIPS edits table3         only these; one that the manual lacks is printed
     python -m experiments.figures CLIPS --missing            only the rows that no commit has measured
     python -m experiments.figures                            measure nothing; write the pages from the raw files
 
-docs/results.md lists the files that CLIPS must hold. Each job's rows go into experiments/figures/raw as soon as it
-ends, so the same command resumes, also on another machine. Speed is measured last, and needs an idle machine.
+experiments/README.md lists the files that CLIPS must hold. Each job's rows go into experiments/figures/raw as soon as
+it ends, so the same command resumes, also on another machine. Speed is measured last, and needs an idle machine.
 """
 
 import argparse

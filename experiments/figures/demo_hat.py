@@ -1,4 +1,4 @@
-"""Render the README's second animation: draw a hat on one frame of the demo clip, restyle it, and propagate either.
+"""Render the animation of docs/paint.md: draw a hat on one frame of the demo clip, restyle it, and propagate either.
 
 python -m experiments.figures.demo_hat docs/hat.webp
 """

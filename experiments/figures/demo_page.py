@@ -1,4 +1,4 @@
-"""Take the README's picture of the page, with three edits on the demo clip.
+"""Take the manual's picture of the page, with three edits on the demo clip.
 
 python -m experiments.figures.demo_page docs/page.webp
 """

@@ -1,4 +1,4 @@
-"""Render the README's animation of ``tempcons steady``: paint each frame of the demo clip by itself, and steady it.
+"""Render the manual's animation of ``tempcons steady``: paint each frame of the demo clip by itself, and steady it.
 
 python -m experiments.figures.demo_steady docs/steady.webp
 """

@@ -8,7 +8,7 @@ from experiments.figures.raw import read_rows
 from experiments.folders import ROOT
 from experiments.paper import tables as paper
 
-PAGES = ROOT / "README.md", ROOT / "docs" / "results.md"
+PAGES = ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))
 TABLES = {table.name: table for table in (*paper.TABLES, *benchmarks.TABLES)}
 SHOWN = [name for name, table in TABLES.items() if table.in_manual]
 

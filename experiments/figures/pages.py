@@ -21,8 +21,8 @@ def with_origin(table: Table, rows: pd.DataFrame) -> str:
         named = ", ".join(f"`{clip}` ({frames} frames)" for clip, frames in clips.items())
         parts += [named if len(clips) <= MAX_NAMED_CLIPS else f"{len(clips)} clips, up to {clips.max()} frames of each"]
     parts += [f"`{table.command}`"] if table.command else []
-    origins = rows[["commit", "machine"]].drop_duplicates().itertuples(index=False)
-    parts += [f"commit {commit}, on {machine}" for commit, machine in origins]
+    for machine, commits in rows.groupby("machine").commit.unique().items():
+        parts += [f"commit {' and '.join(commits)}, on {machine}"]
     parts += [f"raw results: [{table.name}](../experiments/figures/raw/{table.name}.csv)"]
     return f"{table.format(rows)}\n\n<sub>{'; '.join(parts)}</sub>"
 

@@ -125,7 +125,7 @@ def part_jobs(options: Options) -> Iterator[Job]:
 
 
 def trade_off_jobs(options: Options) -> Iterator[Job]:
-    """The README's sweep over lambda_r and alpha, which also writes its plot into the docs."""
+    """The manual's sweep over lambda_r and alpha, which also writes its plot into the docs."""
     sweep = sweep_job(options, TRADE_OFF, DEMO, [*SKETCH, *GRID])
 
     def commands(folder: Path) -> list[Command]:

@@ -13,7 +13,7 @@ from experiments.paper import jobs
 from experiments.table import Row, Table, markdown
 from tempcons.consistency.edited_video import MOVED
 from tempcons.errors import InputError
-from tempcons.run.baselines.control_names import SOURCE, TRIVIAL, WARP
+from tempcons.run.baselines.control_names import SOURCE, WARP
 from tempcons.run.sweep.tables import PAPER
 
 PUBLISHED = PAPER.set_index(["table", "row", "method"]).sort_index()
@@ -172,10 +172,10 @@ def trade_off_table(rows: pd.DataFrame) -> str:
 
 
 def headline(paper_setting: pd.DataFrame, edits: pd.DataFrame) -> str:
-    """Format the README's summary: our result and the controls, for both inversions."""
-    cells, shown = dict[str, Row](), ("E_lai", "E_long", "followed", "sharpness", "blinks")
+    """Format the README's summary: our result and the strongest control, for both inversions."""
+    cells, shown = dict[str, Row](), ("E_lai", "E_long", "sharpness", "blinks")
     for inversion, rows in {"separately": paper_setting, "jointly": edits}.items():
-        for method in (MOVED, WARP, *TRIVIAL) if len(rows) else ():
+        for method in (MOVED, "smoothed_codes") if len(rows) else ():
             row = median_cells(with_changes(rows)[rows.method == method])
             cells[f"{inversion}, {METHODS[method]}"] = {"E_warp": row[FLOWS["e_warp"]]} | {
                 key: row[key] for key in shown

@@ -54,8 +54,8 @@ class Layer:
         Shadow(strength=0.5)
     """
 
-    stored: ClassVar[Mapping[str, Bounds]] = {"strength": STRENGTH}  # the fields that go into a filter file
-    needs_face: ClassVar[bool] = True  # whether the layer changes only frames that show a face
+    stored: ClassVar[Mapping[str, Bounds]] = {"strength": STRENGTH}  #: the fields that go into a filter file
+    needs_face: ClassVar[bool] = True  #: whether the layer changes only frames that show a face
 
     @property
     def order(self) -> Order:

@@ -2,7 +2,8 @@
 
 Colours are averaged along the edit's own flow, so shapes that wobble are registered and don't fade. The mean is
 recursive, with one pass in each direction of time. Before that, each frame is mixed with its anchor, which removes slow
-drift.
+drift. Nothing is mixed where the flow is unreliable, where the source changes too, or where an eye or the mouth opens
+or closes. The mean is solved at up to 256 px, and each frame keeps its own finest detail.
 
 Images and flows are arrays, as in :mod:`tempcons.base.arrays`. Memory doesn't grow with the number of frames.
 """

@@ -147,8 +147,8 @@ def test_wrong_input_is_one_error(changes, message):
         )
 
 
-def test_the_readmes_generator_gets_steadier_and_loads_nothing_of_faces_videos_or_a_run():
-    [example] = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), re.DOTALL)
+def test_the_manuals_generator_gets_steadier_and_loads_nothing_of_faces_videos_or_a_run():
+    example, *_ = re.findall(r"```python\n(.*?)```", (ROOT / "docs" / "own_model.md").read_text("utf-8"), re.DOTALL)
     program = f"{example}\nimport sys\nprint(*sys.modules)"
     printed = subprocess.check_output([sys.executable, "-c", program], text=True).splitlines()
     assert float(printed[-2]) > 10

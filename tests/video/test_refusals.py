@@ -11,7 +11,6 @@ import numpy as np
 import pytest
 from edited_files import read
 from PIL import Image
-from tiny import ROOT
 from videos import encode, moving_square
 
 from tempcons.errors import InputError
@@ -73,12 +72,6 @@ def test_too_many_files(folder, monkeypatch) -> None:
         (folder / f"{index}.png").touch()
     with pytest.raises(InputError, match="too many files: the limit for a folder is 10"):
         read(folder)
-
-
-def test_limits_are_documented() -> None:
-    text = (ROOT / "docs" / "inputs.md").read_text(encoding="utf-8")
-    megapixels = [f"{pixels / 1e6:.0f} megapixels" for pixels in (limits.MAX_PHOTO_PIXELS, limits.MAX_FRAME_PIXELS)]
-    assert all(limit in text for limit in [*megapixels, f"{limits.MAX_SIDE:,}", f"{limits.MAX_FOLDER_FILES:,}"])
 
 
 def test_unsupported_files_are_not_reported_as_damaged(tmp_path) -> None:

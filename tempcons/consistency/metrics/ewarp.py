@@ -90,7 +90,7 @@ class SourceFlow:
 
 
 def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor, value_range: ValueRange | None = None) -> Tensor:
-    """Return (B,) means over visible pixels of |a(p) - warp(b)(p)|^2, summed over channels, on the scale [0, 1].
+    """Return (B,) means over visible pixels of ``|a(p) - warp(b)(p)|^2``, summed over channels, on the scale [0, 1].
 
     The result is float32, and NaN without a visible pixel. :class:`tempcons.WarpError` estimates the flow and mask.
 

@@ -31,9 +31,9 @@ Frame = list[Tensor]  # a video's frame (1, 3, H, W) in [-1, 1], followed by tha
 class WarpError(Metric):
     """The flicker of videos: the squared difference of neighbouring frames, after optical flow has aligned them.
 
-    With the flow F from frame t to t+1, its visibility mask M, and intensities on the scale [0, 1], a pair's error is
+    With the flow F from frame t to t+1, its visibility mask M, and intensities on the scale [0, 1], a pair's error is::
 
-        sum_p M(p) |V_t(p) - V_t+1(p + F(p))|^2 / sum_p M(p).
+        sum_p M(p) |V_t(p) - V_t+1(p + F(p))|^2 / sum_p M(p)
 
     ``compute`` returns the mean over all pairs of all processes, as a float32 scalar; NaN if there are none.
 

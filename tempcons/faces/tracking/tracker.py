@@ -1,7 +1,9 @@
 """The tracker: people, scenes and heads from a stream of frames, in one pass and without PyTorch.
 
 Faces are followed by their meshes. The detector runs at the start, after a cut, when a face is lost, and now and then
-for newcomers.
+for newcomers. The mesh points are combined with their optical flow over earlier and later frames, which removes jitter
+without adding lag. MediaPipe reports at most about 45 degrees of yaw, so the mesh of a profile is rotated further,
+until it fits the face's mask.
 """
 
 from collections import deque

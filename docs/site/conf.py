@@ -1,0 +1,56 @@
+"""Sphinx's settings for ``make docs``.
+
+The source folder is the whole checkout, so that each relative link works both on the site and in the repository.
+"""
+
+from sphinx.application import Sphinx
+
+import tempcons
+
+project, release = "tempcons", tempcons.__version__
+extensions = ["myst_nb", "sphinx.ext.autodoc", "sphinx.ext.napoleon", "sphinx.ext.viewcode"]
+
+root_doc = "README"
+include_patterns = ["README.md", "CONTRIBUTING.md", "docs/**", "notebooks/*.ipynb", "tempcons/assets/**.md"]
+include_patterns += ["experiments/README.md", "tests/oracles/README.md"]
+exclude_patterns = [".*", "build", "outputs"]  # large folders that needn't be searched
+
+# The sidebar. A page that is missing here fails the build.
+SECTIONS = {
+    "Getting started": ["docs/install", "docs/tutorial", "docs/glossary"],
+    "Research": ["docs/method", "docs/results", "docs/measuring", "docs/sweeps", "docs/gpus", "docs/own_model"],
+    "Editing": ["docs/styles", "docs/words", "docs/layers", "docs/paint", "docs/filters", "docs/steady", "docs/page"],
+    "Reference": ["docs/reference", "docs/site/api", "docs/inputs", "docs/licences", "docs/site/cards"],
+    "Notebooks": ["notebooks/*"],
+    "Development": ["docs/develop", "CONTRIBUTING", "experiments/README", "tests/oracles/README"],
+}
+
+myst_heading_anchors = 4  # the same anchors as on GitHub
+nb_execution_mode = "off"  # the notebooks show their stored outputs
+highlight_language = "text"
+smartquotes = False  # they would turn --flag into a dash
+
+autodoc_default_options = {"members": True, "show-inheritance": True}
+autodoc_inherit_docstrings = False  # those of PyTorch and Lightning would bury ours
+napoleon_use_ivar = True
+maximum_signature_line_length = 80
+toc_object_entries_show_parents = "hide"
+
+html_theme, html_title = "furo", f"{project} {release}"
+html_favicon = "../../tempcons/app/page/logo.svg"
+html_extra_path = ["index.html"]
+html_show_copyright = html_copy_source = False
+
+
+def add_sidebar(app: Sphinx, page: str, source: list[str]) -> None:
+    """Append the tables of contents to the README, which has to stay plain Markdown in the repository."""
+    if page == root_doc:
+        for caption, pages in SECTIONS.items():
+            source[0] += "\n".join(
+                ["\n```{toctree}", ":hidden:", ":glob:", f":caption: {caption}", "", *pages, "```\n"]
+            )
+
+
+def setup(app: Sphinx) -> None:
+    """Sphinx calls this before it reads the pages."""
+    app.connect("source-read", add_sidebar)
