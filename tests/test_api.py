@@ -12,6 +12,8 @@ import tempcons
 from tempcons.base.runtime.latest import point_latest
 from tempcons.errors import ConfigError
 
+pytestmark = pytest.mark.slow
+
 
 def test_edit_returns_paths_and_metrics(tmp_path):
     home = tmp_path / "it's, here"

@@ -15,6 +15,8 @@ from tiny_assets import random_weights
 from tiny_family import face_clip
 from videos import encode, encode_sound, moving_square
 
+pytestmark = pytest.mark.slow
+
 FRAMES = moving_square(20)
 # Small networks, and no slow stage.
 BASE_SETTINGS = (

@@ -28,6 +28,8 @@ import tempcons
 from tempcons.errors import TempconsError
 from tempcons.run.sweep.repeat import repeat_arguments
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def edit(tmp_path_factory) -> Iterator[Callable[..., tempcons.Result]]:

@@ -32,6 +32,8 @@ from tempcons.run import pipeline
 from tempcons.run.stages import reference_frames
 from tempcons.run.sweep.search import check_objective
 
+pytestmark = pytest.mark.slow
+
 FRAMES = 6
 VIDEOS = {
     "direct": [],

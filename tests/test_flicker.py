@@ -85,7 +85,6 @@ def test_phase_2_alone_lowers_flicker(run):
     assert scores.e_warp < MAX_E_WARP and scores.sharpness > MIN_SHARPNESS and scores.motion > MIN_MOTION
 
 
-@pytest.mark.journey
 def test_phases_that_learn_nothing_lower_no_flicker(run):
     rates = "phase1.lr=1e-12", "phase2.lr=1e-12", "phase2.kernel_lr=1e-12"
     scores = run("tempcons", *rates, "mapper_init=zero", "phase1.steps=2", "phase2.steps=4")

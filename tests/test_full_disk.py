@@ -12,6 +12,8 @@ import pytest
 from tiny import ROOT
 from tiny_family import face_clip
 
+pytestmark = pytest.mark.slow
+
 ON_SMALL_DISK = ["unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o size=310m tmpfs disk && exec "$@"', "sh"]
 RUN = "clip.path=talk.mp4 align.landmarks_path=points.npy inversion=encoder phase1.steps=1 phase2.steps=1"
 
@@ -36,7 +38,6 @@ RUN = "clip.path=talk.mp4 align.landmarks_path=points.npy inversion=encoder phas
                 "tempcons.run.report.report.render_run": ["full.mp4", "train.log"],
             },
             id="run",
-            marks=pytest.mark.slow,
         ),
     ],
 )

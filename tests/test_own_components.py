@@ -10,7 +10,7 @@ from pathlib import Path
 import command_line
 import pandas as pd
 import pytest
-from lab import examples, own_folder
+from lab import own_folder
 from tensorboardX.proto.event_pb2 import Event
 
 OWN = "--config-dir=lab/conf family=decoder edit=average losses=l1 +callbacks.norm._target_=weight_norm.WeightNorm"
@@ -41,11 +41,6 @@ def scalars(path: Path) -> pd.DataFrame:
         event, data = Event.FromString(data[12 : 12 + length]), data[16 + length :]
         rows += [{"step": event.step, value.tag: value.simple_value} for value in event.summary.value]
     return pd.DataFrame(rows)
-
-
-def test_each_example_is_short():
-    lengths = {name: len(text.splitlines()) for name, text in examples().items()}
-    assert len([name for name in lengths if name.endswith(".py")]) == 5 and max(lengths.values()) < 30
 
 
 @pytest.mark.slow

@@ -12,6 +12,8 @@ from tiny_family import face_frames
 from tempcons.base.runtime.latest import leads_to_run
 from tempcons.video.encode import COMMENT
 
+pytestmark = pytest.mark.slow
+
 PROFILE = b"a colour profile"
 SIDEWAYS_EXIF, CAMERA = {0x0112: 6, 0x010F: "a camera"}, 0x010F
 

@@ -3,9 +3,12 @@
 import subprocess
 import sys
 
+import pytest
 from command_line import ROOT
 
 from tempcons import commands
+
+pytestmark = pytest.mark.slow
 
 WRONG = (
     *("lamda_r=3", "phase=all", "alpha=-1", "family.size=7", "trainer.devices=0", "edit=mohawk"),

@@ -26,6 +26,8 @@ from tempcons.run.stages import prompt_check
 from tempcons.run.stages.each_person import composite_person
 from tempcons.video.clip import read_clip
 
+pytestmark = pytest.mark.slow
+
 SETTINGS = "clip.stride=6", "inversion=encoder", "draft=true", "trainer=cpu"
 
 

@@ -15,6 +15,8 @@ from tempcons.errors import ConfigError
 from tempcons.run import pipeline
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 WIDTH = 180
 
 

@@ -16,6 +16,8 @@ from tempcons.app.sliders import sliders
 from tempcons.app.tiles import list_tiles, tiles_for_text
 from tempcons.video.span import Span
 
+pytestmark = pytest.mark.slow
+
 
 def test_every_edit_without_further_settings_has_a_slider():
     by_name = {slider.plus: slider for slider in sliders("mobile")}

@@ -13,6 +13,8 @@ from aiohttp.test_utils import TestClient, TestServer
 from tempcons.app.server import Server
 from tempcons.compositing.filter_file import load_filter
 
+pytestmark = pytest.mark.slow
+
 
 async def paint_and_save(server, clip, png):
     async with TestClient(TestServer(server.application())) as client:
@@ -28,7 +30,6 @@ async def paint_and_save(server, clip, png):
             await asyncio.sleep(0.2)
 
 
-@pytest.mark.journey
 def test_the_saved_video_has_the_edit_of_the_clothes(tmp_path):
     clip = encode(tmp_path / "a.mp4", read_all(demo_clip())[:3])
     picture = cv2.circle(read_all(clip)[1], (190, 335), 16, (20, 220, 20), cv2.FILLED)

@@ -19,6 +19,8 @@ from tempcons.faces.tracking.tracker import LAG
 from tempcons.video.encode import VideoSettings
 from tempcons.video.write import write_video
 
+pytestmark = pytest.mark.slow
+
 COMPARED = 6  # frames; with LAG more behind them, they don't depend on where a clip ends
 LOSSLESS = "render.lossless=true"
 

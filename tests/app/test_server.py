@@ -17,6 +17,8 @@ from tempcons.app.server import Server
 from tempcons.app.workspace import Workspace
 from tempcons.errors import ConfigError
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def frames() -> np.ndarray:

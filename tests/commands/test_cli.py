@@ -27,6 +27,8 @@ from tempcons.errors import ConfigError, InputError, TempconsError, near_names
 from tempcons.networks.device import explain_memory
 from tempcons.run.arguments import compose, expand_arguments
 
+pytestmark = pytest.mark.slow
+
 CONF = ROOT / "conf"
 Run = Callable[..., Ended]
 

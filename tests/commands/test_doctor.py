@@ -15,6 +15,8 @@ from tempcons.commands.doctor import one_step
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.run import pipeline
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def small_settings(tmp_path_factory):
@@ -25,6 +27,7 @@ def small_settings(tmp_path_factory):
         yield [f"clip.path={clip}", f"align.landmarks_path={points}", "trainer=cpu", *noise]
 
 
+@pytest.mark.journey
 def test_all_stages_run_and_leave_no_files(small_settings, tmp_path, capsys):
     ended = train(["doctor", *small_settings], capsys, tmp_path)
     assert ended.code == 0, ended.out + ended.err

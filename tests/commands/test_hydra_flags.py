@@ -10,6 +10,8 @@ import pytest
 from command_line import ROOT, train
 from sweep_app import write_results
 
+pytestmark = pytest.mark.slow
+
 PICKLES = "+hydra.callbacks.pickles._target_=hydra.experimental.callbacks.PickleJobInfoCallback"
 # A command, and a text that it prints. The stand-in prints the seed of each job.
 COMMANDS = {

@@ -24,7 +24,7 @@ from tempcons.editing.inversion.methods import PTI, Joint
 from tempcons.run.arguments import compose
 from tempcons.run.config import parse
 
-pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning")
+pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::DeprecationWarning")]
 
 STORED = ROOT.parent / "shared" / "stored" / "20c94c1" / "sweep"
 COMMANDS = """
@@ -54,7 +54,6 @@ COMMANDS = """
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("command", list(map(str.strip, COMMANDS.strip().splitlines())))
 def test_a_command_of_an_earlier_readme_runs(command, tmp_path, monkeypatch, capsys):
     monkeypatch.setattr("tempcons.stages.job.prepare_run", lambda config, folder: torch.device("cpu"))

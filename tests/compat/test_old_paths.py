@@ -17,7 +17,7 @@ from tempcons.base.settings.old_names import TARGETS
 from tempcons.compat.import_hook import current_module
 from tempcons.compat.old_paths import ADAPTED, COMMANDS, MODULES, PACKAGES, RENAMED
 
-pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning")
+pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::DeprecationWarning")]
 NAMES = [(module, old, new) for module, names in RENAMED.items() for old, new in names.items()]
 
 

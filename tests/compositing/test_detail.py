@@ -15,6 +15,8 @@ from tempcons.compositing.replacement.regions import soften
 from tempcons.faces.aligned import Aligned
 from tempcons.faces.crop import corners
 
+pytestmark = pytest.mark.slow
+
 TOTAL, SIDE, SMALL = 4, 400, 64
 QUAD = corners(np.array([SIDE / 2 - 0.5, SIDE / 2 - 0.5]), np.array([SIDE / 2, 0.0]))
 FACE = np.array([[200.0, 200], [320, 200], [260, 260], [210, 320], [310, 320]])  # its left eye is in the middle

@@ -18,6 +18,8 @@ from tempcons.tools.filters.catalogue import find_filter
 from tempcons.tools.filters.settings import parse_settings
 from tempcons.video.output import Targets
 
+pytestmark = pytest.mark.slow
+
 NOSE_TIP = 4  # a mesh point
 
 

@@ -21,6 +21,8 @@ from tempcons.networks.weights import registry
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 BLUE = HairColour(parse_colour("blue", "hair"))
 
 

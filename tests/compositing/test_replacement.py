@@ -25,6 +25,8 @@ from tempcons.faces.edited_crops import EditedCrops
 from tempcons.video.clip_frames import Clip
 from tempcons.video.span import Span
 
+pytestmark = pytest.mark.slow
+
 TOTAL, SIZE = 6, 32
 WITH_FACE = np.array([0, 1, 3, 4])
 DETAIL, TUNED = parsed().stitch, parsed("stitch=tuned").stitch

@@ -24,6 +24,8 @@ from tempcons.faces.tracking.tracker import PersonChoice, Tracker
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 SKINS = pytest.mark.parametrize("skin", [LIGHT_SKIN, DARK_SKIN], ids=["light", "dark"])
 # The scalp's background goes with a replacement, which is never stored.
 STORED = [kind for kind in effect_table().effects if kind != "scalp"]

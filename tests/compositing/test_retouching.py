@@ -14,6 +14,8 @@ from tempcons.faces.mesh_tracking import head_quad
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.template import load_template
 
+pytestmark = pytest.mark.slow
+
 BLUE = Lipstick(np.array([0.1, 0.2, 0.8]))
 LAYERS = [BLUE, SmoothSkin()]
 

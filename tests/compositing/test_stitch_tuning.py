@@ -27,6 +27,8 @@ from tempcons.faces.aligned import Aligned
 from tempcons.faces.crop import corners
 from tempcons.video.clip_frames import Clip
 
+pytestmark = pytest.mark.slow
+
 TOTAL = 6
 TUNED = parsed("stitch=tuned").stitch
 assert TUNED.tuning is not None

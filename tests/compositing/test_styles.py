@@ -27,6 +27,8 @@ from tempcons.faces.template import FIVE_POINTS, load_template
 from tempcons.video.clip_frames import Clip
 from tempcons.video.span import Span
 
+pytestmark = pytest.mark.slow
+
 SIDE, SCALE = 240, 36  # a frame's side and the eye distance, in px
 FILTERS = [PENCIL, FrameFilter(smoothing=0.2, saturation=0.6, lines=0.8)]
 FILTER = FrameFilter(shading=0.2)

@@ -73,13 +73,9 @@ def test_interrupted_phase_resumes_to_the_same_result(tmp_path, monkeypatch, pha
 
 @pytest.mark.parametrize(
     ("phase", "epochs", "step", "workers"),
-    [
-        ("phase2", 1, 4, 0),
-        ("phase2", 1, 6, 0),
-        pytest.param("phase2", 2, 12, 1, marks=pytest.mark.slow),
-        pytest.param("phase1", 3, 14, 1, marks=pytest.mark.slow),
-    ],
+    [("phase2", 1, 4, 0), ("phase2", 1, 6, 0), ("phase2", 2, 12, 1), ("phase1", 3, 14, 1)],
 )
+@pytest.mark.slow
 def test_a_phase_resumes_within_an_epoch_to_the_same_result(tmp_path, monkeypatch, phase, epochs, step, workers):
     """An epoch has 12 steps."""
     monkeypatch.setattr("tempcons.networks.training.callbacks.SAVE_EVERY_S", 0)
@@ -102,6 +98,7 @@ def test_a_phase_resumes_within_an_epoch_to_the_same_result(tmp_path, monkeypatc
 
 
 @PHASES
+@pytest.mark.slow
 def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, monkeypatch, phase):
     epochs = []
     monkeypatch.setattr(

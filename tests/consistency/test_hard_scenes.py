@@ -12,6 +12,8 @@ from tempcons.consistency.solver.scene import SceneFrames
 from tempcons.consistency.solver.survey import survey_scene
 from tempcons.consistency.solver.videos import Videos
 
+pytestmark = pytest.mark.slow
+
 TOTAL = 17
 STILL = panning(TOTAL, speed=0)
 

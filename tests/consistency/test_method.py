@@ -147,6 +147,7 @@ def test_wrong_input_is_one_error(changes, message):
         )
 
 
+@pytest.mark.slow
 def test_the_manuals_generator_gets_steadier_and_loads_nothing_of_faces_videos_or_a_run():
     example, *_ = re.findall(r"```python\n(.*?)```", (ROOT / "docs" / "own_model.md").read_text("utf-8"), re.DOTALL)
     program = f"{example}\nimport sys\nprint(*sys.modules)"

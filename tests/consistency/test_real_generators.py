@@ -14,6 +14,8 @@ import tempcons
 from tempcons.errors import ConfigError
 from tempcons.networks.module_generator import ModuleGenerator
 
+pytestmark = pytest.mark.slow
+
 FRAMES, SHAPE = 6, (4, 12, 16)
 SHORT = ("phase1.steps=2", "phase1.epochs=1", "phase2.steps=2", "flow=dis")
 
@@ -215,7 +217,6 @@ def test_determinism_ends_with_the_call():
     assert not torch.are_deterministic_algorithms_enabled()
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("fork_server")
 def test_two_processes_train_a_generator_with_unused_weights():
     decoder, settings = Decoder(), ("phase=generator", "trainer.devices=2", "min_sharpness=0")

@@ -97,6 +97,7 @@ def test_a_gradual_wink_is_kept_although_it_hardly_shows_in_dim_footage():
     assert kept == pytest.approx(30, abs=1) and damped < kept / 2
 
 
+@pytest.mark.slow
 def test_blocks_and_windows_leave_no_seam(monkeypatch):
     edit, source = moving(np.zeros(110), np.arange(110) // 2), moving(np.zeros(110))
     in_blocks = solved(edit, source, window=40)

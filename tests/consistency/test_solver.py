@@ -13,6 +13,8 @@ from tempcons.consistency.solver.solve import SceneSolver, steady_frames
 from tempcons.consistency.solver.survey import choose_references, survey_scene
 from tempcons.consistency.solver.videos import Videos, working_size
 
+pytestmark = pytest.mark.slow
+
 TOTAL = 17
 SOURCE = panning(TOTAL)
 TRUTH = with_rims(SOURCE)

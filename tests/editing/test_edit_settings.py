@@ -9,6 +9,8 @@ from composed import parsed
 from tempcons.errors import ConfigError, WeightsError
 from tempcons.video.span import Span
 
+pytestmark = pytest.mark.settings
+
 
 def test_strength_multiplies_the_default_strength():
     config = parsed("family=ffhq", "edit=eyeglasses", "edit.strength=2").edit

@@ -19,6 +19,8 @@ from tempcons.errors import ConfigError, WeightsError
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.generator import FaceGenerator
 
+pytestmark = pytest.mark.slow
+
 
 def unit(*values: float) -> torch.Tensor:
     return torch.nn.functional.normalize(torch.tensor(values), dim=0)

@@ -14,6 +14,8 @@ from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.commands.sweep import main
 from tempcons.run.sweep.names import sweep_arguments
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 
 
@@ -47,7 +49,6 @@ def test_ravdess_clips_have_names_that_exist():
         assert found[2] != "01" or found[3] == "01"  # there is no strong neutral
 
 
-@pytest.mark.slow
 def test_one_command_runs_table_3_and_one_reads_it(tmp_path, capsys):
     app = [sys.executable, str(ROOT / "tests" / "helpers" / "sweep_app.py"), "-m", "experiment=table3", "alpha=0.1"]
     paths = os.environ | {"PYTHONPATH": f"{ROOT}:{ROOT / 'tests'}"}

@@ -21,6 +21,8 @@ from tempcons.api import compose
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.errors import InputError
 
+pytestmark = pytest.mark.slow
+
 PAGE = "before\n<!-- figures: speed -->\n{}\n<!-- end -->\nafter\n"
 
 

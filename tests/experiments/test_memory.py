@@ -1,10 +1,13 @@
 """``experiments/paper/memory.py``: what it counts, at a small size."""
 
+import pytest
 import torch
 from composed import parsed
 
 from experiments.paper.memory import calculate, without_numbers
 from tempcons.networks.weights.settings import SIZES
+
+pytestmark = pytest.mark.slow
 
 
 def test_tensors_count_once_and_until_they_are_gone():

@@ -23,6 +23,8 @@ from tempcons.networks.context import Context
 from tempcons.video.clip import ClipConfig, read_clip
 from tempcons.video.clip_frames import Clip
 
+pytestmark = pytest.mark.slow
+
 ALIGN = parsed().align
 FACE = np.array([[43.5, 48], [56.5, 48], [50, 56], [45.5, 63.6], [54.5, 63.6]])
 MOVING = FACE + np.arange(30)[:, None, None] * [0.5, 0.25]

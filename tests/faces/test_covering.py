@@ -13,6 +13,8 @@ from tempcons.faces.tracking.tracker import Tracker
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("name", ["beard", "lipstick"])
 @pytest.mark.parametrize("colour", [(140, 190, 220), (240, 240, 240), (30, 30, 34), None], ids=str)

@@ -12,6 +12,8 @@ from tempcons.faces.tracking.tracker import PersonChoice, Tracker
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 PLACES = [FOREHEAD, LEFT_CHEEK, RIGHT_CHEEK, CHIN]
 
 

@@ -13,6 +13,8 @@ from tempcons.faces.tracking.tracker import LAG, PersonChoice, Tracker
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def man():

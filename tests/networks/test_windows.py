@@ -5,6 +5,8 @@ import torch
 
 from tempcons.networks.mobile_stylegan import CHANNELS, MobileStyleGAN
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("size", [256, 512, 1024])
 @pytest.mark.parametrize("window", [(slice(96, 216), slice(72, 184)), (slice(0, 33), slice(201, 256))])

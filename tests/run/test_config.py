@@ -14,6 +14,8 @@ from tempcons.consistency.settings import PHASES, PhaseSettings
 from tempcons.editing.inversion.methods import PTI, Encoder
 from tempcons.run.planning.plan import choose_recipe
 
+pytestmark = pytest.mark.settings
+
 CONF = ROOT / "conf"
 NEEDS = {
     "clip=file": ["clip.path=some.mp4"],

@@ -21,6 +21,8 @@ from wandb_files import read_run
 import tempcons
 from tempcons.base.frames import to_frames
 
+pytestmark = pytest.mark.slow
+
 FILES = {
     "lab/toy.py": """
 import torch.nn.functional as F
@@ -73,7 +75,6 @@ def settings_of(run: Path) -> dict:
     return json.loads((run / "manifest.json").read_bytes())["settings"]
 
 
-@pytest.mark.slow
 def test_a_sweep_gives_its_table_its_report_and_wandb_runs(folder, run, capsys, monkeypatch):
     monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)  # it takes seconds
     monitor = "+callbacks.lr._target_=pytorch_lightning.callbacks.LearningRateMonitor"

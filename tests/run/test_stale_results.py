@@ -142,10 +142,8 @@ def add_missing_stages(source: Path, cache_folder: Path) -> None:
             shutil.copytree(manifest.parent, copy)
 
 
-@pytest.mark.parametrize(
-    ("settings", "change"),
-    [pytest.param(*case, id=case[1], marks=[] if case in SAMPLE else pytest.mark.slow) for case in CASES],
-)
+@pytest.mark.parametrize(("settings", "change"), CASES, ids=[change for _, change in CASES])
+@pytest.mark.slow
 def test_a_warm_cache_gives_what_an_empty_one_gives(run, settings, change, tmp_path):
     warm_cache = Path(stages(run(settings))[0]["path"]).parents[1]
     cold = results(run(f"{settings} {change}", tmp_path))
@@ -156,6 +154,7 @@ def test_a_warm_cache_gives_what_an_empty_one_gives(run, settings, change, tmp_p
     assert [name for name in cold if warm[name] != cold[name]] == []
 
 
+@pytest.mark.slow
 def test_a_change_after_phase_2_reaches_the_video_and_reuses_the_phases(run):
     first, second = run(STYLE), run(f"{STYLE} residual_motion=false")
     assert all(results(first)[name] != results(second)[name] for name in ("full.mp4", "metrics.json"))

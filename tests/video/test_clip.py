@@ -21,6 +21,8 @@ from tempcons.video.clip import ClipConfig, find_source, read_clip
 from tempcons.video.clip_frames import Clip
 from tempcons.video.read import probe
 
+pytestmark = pytest.mark.slow
+
 FRAMES = moving_square(20)
 
 Read = Callable[..., Clip]

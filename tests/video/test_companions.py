@@ -16,6 +16,8 @@ from tempcons.video.companions import Part, check_subtitles
 from tempcons.video.read import probe
 from tempcons.video.write import VideoSettings, settings_like, write_video
 
+pytestmark = pytest.mark.slow
+
 FRAMES = moving_square(50)
 MS = Fraction(1, 1000)
 TAGS = {"title": "My talk", "artist": "Me", "creation_time": "2026-05-04T10:11:12.000000Z", "comment": "take 3"}

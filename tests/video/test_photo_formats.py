@@ -20,6 +20,8 @@ from tempcons.video.image_file import image_size, read_image
 from tempcons.video.profiles import srgb_profile
 from tempcons.video.read import probe
 
+pytestmark = pytest.mark.slow
+
 FRAMES = moving_square(6)
 PHOTO = FRAMES[0]
 # A ramp with steps far finer than those of 8 bits.

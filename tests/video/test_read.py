@@ -19,6 +19,8 @@ from tempcons.video.decord_reader import read_decord, why_not_decord
 from tempcons.video.read import probe, read_pyav
 from tempcons.video.tracks import check_video_tracks
 
+pytestmark = pytest.mark.slow
+
 FRAMES = moving_square(20)
 
 

@@ -17,6 +17,8 @@ from videos import encode, read_all
 from tempcons.video.read import probe, read_pyav
 from tempcons.video.write import VideoSettings, write_video
 
+pytestmark = pytest.mark.slow
+
 COUNT, GOP, SEEKS = 60, 12, 8
 X265 = f"log-level=none:pools=none:keyint={GOP}:min-keyint={GOP}:scenecut=0:open-gop=1"
 X264 = f"keyint={GOP}:min-keyint={GOP}:scenecut=0:bframes=3:b-adapt=0"

@@ -15,6 +15,8 @@ from tempcons.video.read import probe
 from tempcons.video.sound import check_sound, playable_tracks
 from tempcons.video.write import VideoSettings, settings_like, write_video
 
+pytestmark = pytest.mark.slow
+
 FRAMES = moving_square(20)
 
 

@@ -11,6 +11,8 @@ from videos import encode, moving_square
 
 from tempcons.video.clip import ClipConfig, open_clip
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("mode", ["left_right", "bottom_top", "mono"])
 def test_the_loss_of_a_3d_flag_is_logged(tmp_path, caplog, mode):

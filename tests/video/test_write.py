@@ -21,6 +21,8 @@ from tempcons.video.output import RenderConfig, Targets, write_full
 from tempcons.video.read import probe
 from tempcons.video.write import VideoSettings, even_size, write_video
 
+pytestmark = pytest.mark.slow
+
 FRAMES = moving_square(20)
 
 

@@ -10,6 +10,8 @@ from tiny import ROOT, tiny_edited, tiny_recipe
 from tempcons.base.cache import code_hash as step_code, make_key
 from tempcons.faces.opening_masks import OpeningMasks
 
+pytestmark = pytest.mark.slow
+
 LOSSES = "consistency/losses.py"
 
 

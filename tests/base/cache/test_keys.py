@@ -2,6 +2,8 @@
 
 import copy
 import importlib
+import re
+from collections import Counter
 from dataclasses import fields, replace
 from importlib import metadata
 from pathlib import Path
@@ -10,7 +12,7 @@ import numpy as np
 import pytest
 import torch
 from small_family import phases_of
-from tiny import FRAMES, tiny_edited, tiny_generator, tiny_recipe
+from tiny import FRAMES, ROOT, tiny_edited, tiny_generator, tiny_recipe
 
 from tempcons.base.cache import Cache, installation, make_key
 from tempcons.base.frames import Frames, store_frames
@@ -98,3 +100,10 @@ def test_the_code_of_a_users_stage_is_in_its_key(tmp_path, monkeypatch):
         module = importlib.reload(importlib.import_module("users_stage"))
         answers.append(Cache.info(Cache(tmp_path).get("stage", {}, module.make))["answer"])
     assert answers == [1, 22]
+
+
+def test_no_two_classes_share_a_name():
+    """A network's key has the names of its layers' classes, without their modules."""
+    sources = [path.read_text("utf-8") for path in (ROOT / "tempcons").rglob("*.py") if path.parent.name != "compat"]
+    names = Counter(re.findall(r"^class (\w+)", "".join(sources), re.MULTILINE))
+    assert names and [name for name, count in names.items() if count > 1] == []

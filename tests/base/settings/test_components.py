@@ -20,6 +20,8 @@ from tempcons.editing.load import load_edit
 from tempcons.errors import ConfigError
 from tempcons.networks.family import load_flow
 
+pytestmark = pytest.mark.settings
+
 OWN = """
 import torch
 from tempcons.editing.editor import Edit, Editor

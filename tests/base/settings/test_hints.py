@@ -6,6 +6,8 @@ from command_line import train
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import compose
 
+pytestmark = pytest.mark.settings
+
 
 @pytest.mark.parametrize(
     ("setting", "hint"),

@@ -9,6 +9,8 @@ from hydra.utils import instantiate
 from tempcons.base.settings.components import Component
 from tempcons.errors import ConfigError
 
+pytestmark = pytest.mark.settings
+
 HALF = {"_target_": "fractions.Fraction", "_args_": [1, 2]}
 KEYWORDS = {"_target_": f"{__name__}.keywords"}
 

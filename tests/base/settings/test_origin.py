@@ -9,6 +9,8 @@ from tempcons import compose
 from tempcons.errors import ConfigError
 from tempcons.run.nested_settings import flattened
 
+pytestmark = pytest.mark.settings
+
 STYLE_STACK = "edit=[smile,nada_elf]"  # only its editors' classes know that it is out-of-domain
 
 

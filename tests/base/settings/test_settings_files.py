@@ -11,6 +11,8 @@ from tempcons.base.settings.cli import explain_settings
 from tempcons.base.settings.hydra_internals import private_hydra
 from tempcons.errors import ConfigError
 
+pytestmark = pytest.mark.settings
+
 TEXT = "# @package _global_\nlambda_r: 200\nname: Zoë\n"
 
 

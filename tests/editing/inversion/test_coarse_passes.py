@@ -17,6 +17,8 @@ from tempcons.editing.inversion.joint_codes import JointCodes
 from tempcons.editing.inversion.learned_noise import LearnedNoise
 from tempcons.networks.family import load_family
 
+pytestmark = pytest.mark.slow
+
 CPU = torch.device("cpu")
 
 

@@ -14,6 +14,8 @@ from tempcons.faces.attributes import detect_attributes, has_attribute
 from tempcons.networks.family import load_family
 from tempcons.networks.weights.assets import load_asset
 
+pytestmark = pytest.mark.slow
+
 PORTRAITS = Path(__file__).parents[4] / "shared/data/ffhq128"
 
 

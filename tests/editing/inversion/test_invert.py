@@ -96,6 +96,7 @@ def stop_after(patch, last):
     patch.setattr(SaveEpoch, "on_train_epoch_end", save_and_stop)
 
 
+@pytest.mark.slow
 def test_pivotal_tuning_resumes_and_reconstructs_the_clip(tmp_path, monkeypatch, family, aligned):
     """A run that is stopped after an epoch of ten steps ends like an uninterrupted one."""
     monkeypatch.setattr(frame_data, "EPOCH_STEPS", 10)
@@ -195,6 +196,7 @@ def test_the_projectors_rate_warms_up_and_decays_to_zero():
     assert [projector_lr_factor(progress) for progress in (0, 0.05, 0.5, 1)] == pytest.approx([0.05, 1, 1, 0], abs=1e-6)
 
 
+@pytest.mark.slow
 def test_resumed_codes_equal_uninterrupted_ones(tmp_path, monkeypatch, family, aligned):
     monkeypatch.setattr(frame_data, "EPOCH_STEPS", 10)
     with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):

@@ -15,6 +15,8 @@ from tempcons.networks.weights import registry
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.preflight import fetch_files
 
+pytestmark = pytest.mark.slow
+
 NAMED = {
     "eyeglasses": "glasses; Glasses; add glasses; put on a pair of glasses; wearing spectacles; eye glasses; "
     "a person with glasses",

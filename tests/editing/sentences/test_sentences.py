@@ -14,6 +14,8 @@ from tempcons.errors import ConfigError
 from tempcons.run.arguments import expand_arguments
 from tempcons.tools.filters.catalogue import find_filter, is_filter_name
 
+pytestmark = pytest.mark.slow
+
 SENTENCES = load(Path(__file__).with_name("sentences.tsv"))
 LIBRARY = Library("mobile")
 

@@ -12,6 +12,8 @@ from tempcons.errors import ConfigError
 from tempcons.run.arguments import expand_arguments
 from tempcons.tools.filters.catalogue import find_filter
 
+pytestmark = pytest.mark.slow
+
 NAMES = [path.stem for path in (CONF / "edit").glob("*.yaml")]
 LIBRARY = Library("mobile")
 PHRASES = {

@@ -20,6 +20,8 @@ from tempcons.networks.mobile_stylegan import BEFORE_HEAD
 from tempcons.networks.training.fit import fit
 from tempcons.networks.weights.assets import list_assets, load_asset
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def base():
@@ -48,7 +50,6 @@ def test_a_bundled_style_shows_the_same_face_as_sharply_at_every_size(base, name
         assert (image - head).abs().mean() < 0.08
 
 
-@pytest.mark.slow
 def test_the_last_layers_learn_the_heads_image_and_leave_it_unchanged(base, tmp_path):
     generator, code = base
     start = StyleFile(

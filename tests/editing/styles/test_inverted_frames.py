@@ -14,6 +14,8 @@ from tempcons.editing.styles.inverted import CLOSED_FRAMES, OPEN_FRAMES, Inverte
 from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.editing.styles.training import StyleTraining
 
+pytestmark = pytest.mark.slow
+
 FRAMES, BLINK = 60, range(20, 26)
 
 

@@ -33,6 +33,8 @@ from tempcons.networks.training.fit import fit
 from tempcons.networks.weights.assets import load_asset
 from tempcons.video.buffer import RgbBuffer
 
+pytestmark = pytest.mark.slow
+
 CHEEKS = [50, 280]
 
 
@@ -135,7 +137,6 @@ def test_a_bundled_style_keeps_the_skin_tone_and_closes_its_eyes(base, photos, n
     assert np.mean(contrasts) < 0.7  # lids have neither pupils nor whites
 
 
-@pytest.mark.slow
 def test_a_run_learns_a_style_and_leaves_a_file_that_gives_the_same_picture(photos, tmp_path):
     folder, photo = tmp_path / "my examples (1)", tmp_path / "me.png"
     folder.mkdir()

@@ -13,6 +13,8 @@ from tempcons.networks.weights.assets import save_asset
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.stages.style_size import family_for_styles
 
+pytestmark = pytest.mark.slow
+
 BIAS = "to_rgb1.bias"
 
 

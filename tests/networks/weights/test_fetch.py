@@ -28,6 +28,8 @@ from tempcons.networks.weights.convert import keep_convolutions
 from tempcons.networks.weights.fetch import fetch, fetch_packaged
 from tempcons.networks.weights.registry import Entry, record, require
 
+pytestmark = pytest.mark.slow
+
 PAGE = b"<!DOCTYPE html><html>Quota exceeded</html>"
 
 
@@ -364,6 +366,7 @@ def test_missing_files_are_named_with_the_command_that_brings_them(entries, monk
         require(["aa"])
 
 
+@pytest.mark.journey
 def test_each_subcommand_exits_with_its_outcome(site, entries, tmp_path, capsys):
     item = add(entries, "g", f"{site.address}/good.pt")
     assert exit_code(command.main, ["fetch", "g"]) == 0 and item.path.exists()

@@ -29,6 +29,8 @@ from tempcons.networks.weights.load import (
     load_tensor,
 )
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def _no_grad():

@@ -20,6 +20,8 @@ from tempcons.networks.weights import registry
 from tempcons.networks.weights.load import inspect, load_generator, load_tensor
 from tempcons.networks.weights.pickles import read_pickle
 
+pytestmark = pytest.mark.slow
+
 OLD_HEADER = b"".join(pickle.dumps(v, 2) for v in (0x1950A86A20F9469CFC6C, 1001, {"little_endian": True}))
 
 

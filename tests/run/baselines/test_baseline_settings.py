@@ -1,8 +1,11 @@
 """Selecting baselines on the command line."""
 
+import pytest
 from composed import parsed
 
 from tempcons.run.baselines.methods import DeepVideoPriorBaseline, ExternalBaseline
+
+pytestmark = pytest.mark.settings
 
 
 def test_baselines_are_named_in_a_list(tmp_path):

@@ -22,6 +22,8 @@ from tempcons.run.baselines.methods import (
     ExternalBaseline,
 )
 
+pytestmark = pytest.mark.slow
+
 
 def run(baseline: Baseline, cache: Path, edited: EditedCrops | None = None, seed: int = 0) -> Frames:
     context = small_context(cache, seed=seed)

@@ -15,6 +15,8 @@ from tempcons.run.metrics import files
 from tempcons.run.metrics.table import format_cell, print_table
 from tempcons.video.write import VideoSettings, write_video
 
+pytestmark = pytest.mark.slow
+
 FRAMES, HEIGHT, WIDTH = 6, 32, 48
 
 
@@ -48,6 +50,7 @@ def clips(tmp_path, monkeypatch) -> dict[str, Path]:
     }
 
 
+@pytest.mark.journey
 def test_against_reference_and_input(clips, tmp_path, capsys):
     arguments = [
         clips["clean"],

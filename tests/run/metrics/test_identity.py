@@ -19,6 +19,8 @@ from tempcons.networks.weights.settings import FACE_RECOGNITION
 from tempcons.run.metrics.columns import columns_of
 from tempcons.run.metrics.identity import embed, is_downloaded, load_face_network, similarities, with_identity
 
+pytestmark = pytest.mark.slow
+
 CPU = torch.device("cpu")
 
 

@@ -1,10 +1,13 @@
 """Which edits keep the person's own eyes."""
 
+import pytest
 import torch
 
 from tempcons.api import compose
 from tempcons.networks.family import load_family
 from tempcons.run.planning.eyes import leaves_eyes_unchanged
+
+pytestmark = pytest.mark.slow
 
 
 def test_only_edits_about_the_eyes_replace_them():

@@ -12,6 +12,8 @@ from tiny_family import FACE
 
 from tempcons.run.planning.plan import plan_layers
 
+pytestmark = pytest.mark.slow
+
 
 def planned(*settings, worn=(False, False, False)):
     family, config = small_family(), parsed(*settings)

@@ -7,6 +7,8 @@ from command_line import train
 
 from tempcons.networks.weights import registry
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def dry_run(tmp_path, monkeypatch, capsys):

@@ -11,6 +11,8 @@ import tempcons
 from tempcons.compositing.filter_file import load_filter
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 QUICK = "inversion=encoder", "draft=true", "trainer=cpu", "excerpt_frames=4"
 CHIN = np.s_[:, 215:265, 285:355]
 

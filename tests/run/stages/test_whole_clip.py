@@ -26,6 +26,8 @@ from tempcons.run.stages.measured_frames import measured_indices
 from tempcons.run.stages.phases import with_anchors
 from tempcons.video.clip import read_clip
 
+pytestmark = pytest.mark.slow
+
 
 def track(path, frames, folder):
     config = compose(f"clip.path={path}", f"clip.num_frames={frames}")

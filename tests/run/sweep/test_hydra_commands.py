@@ -17,6 +17,8 @@ from tempcons.run.arguments import expand_arguments
 from tempcons.run.config import Config
 from tempcons.run.sweep.names import setting_name, swept_settings
 
+pytestmark = pytest.mark.slow
+
 STORED = ROOT.parent / "shared" / "stored"
 
 
@@ -63,7 +65,11 @@ def test_each_form_of_sweep_gives_its_jobs(arguments, names):
 @pytest.mark.parametrize(
     ("arguments", "names"),
     [
-        ("edit=glob(nada_sk*) seed=range(0,2)", "edit=nada_sketch,seed=0 edit=nada_sketch,seed=1"),
+        pytest.param(
+            "edit=glob(nada_sk*) seed=range(0,2)",
+            "edit=nada_sketch,seed=0 edit=nada_sketch,seed=1",
+            marks=pytest.mark.journey,
+        ),
         ("+edit.tinted=true,false ~thumbnails", "edit.tinted=False edit.tinted=True"),
         ("edit.target='a,b',c", "edit.target='a,b' edit.target=c"),
         ("experiment=glob(mine*) --config-dir own", "experiment=mine"),
@@ -93,7 +99,10 @@ def test_what_cannot_run_is_one_error(arguments, message, tmp_path, capsys):
     assert ended.code == 1 and len(ended.errors) == 1 and message in ended.errors[0]
 
 
-@pytest.mark.parametrize("command", ["repeat old", "--config-path old/config", "--config-dir=old/config"])
+@pytest.mark.parametrize(
+    "command",
+    [pytest.param("repeat old", marks=pytest.mark.journey), "--config-path old/config", "--config-dir=old/config"],
+)
 def test_a_run_is_repeated_with_changes(run, command, tmp_path):
     [first] = run("edit=a hat, it's red", "edit.strength=0.5", "seed=3", "hydra.run.dir=old")
     assert run(*command.split()) == [first]

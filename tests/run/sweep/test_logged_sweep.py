@@ -17,6 +17,8 @@ from tempcons.run.sweep import dashboard
 from tempcons.run.sweep.plot import CURVES, plot_training
 from tempcons.run.sweep.results import describe_job, read_curves, read_jobs, read_metrics
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def quick(tmp_path_factory) -> Iterator[list[str]]:

@@ -15,6 +15,8 @@ from wandb_files import read_run
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.run.sweep import job
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def sweep(tmp_path_factory) -> Iterator[list[str]]:

@@ -20,6 +20,8 @@ from tempcons.run.sweep.plot import plot_settings
 from tempcons.run.sweep.results import count_states, read_jobs, read_metrics
 from tempcons.run.sweep.tables import PAPER, jobs_table, paper_table
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:

@@ -21,6 +21,8 @@ from tempcons.run.sweep.seeds import ONE_SEED, Variant, VariantPair
 from tempcons.run.sweep.summary import UNEQUAL_SEEDS, summarise, summary_text, terminal_text
 from tempcons.run.sweep.tables import jobs_table
 
+pytestmark = pytest.mark.slow
+
 STORED = ROOT.parent / "shared" / "stored"
 # E_warp in 1e-4, as each release printed it.
 STORED_ERRORS = {
@@ -162,7 +164,6 @@ def test_curves_are_averaged_and_old_estimates_keep_their_title(tmp_path, keys):
     assert [list(line.get_ydata()) for line in axes.lines] == [[9, 5, 3]]
 
 
-@pytest.mark.slow
 def test_settings_stay_text(tmp_path):
     table = sweep_of(tmp_path, {"clip.path=<i>|$^$.mp4": [4, 5], "clip.path=$_$.mp4": [3, 5]})
     assert summary_text(table, "md", "").count(r"\<i>\|$^$.mp4") == 2

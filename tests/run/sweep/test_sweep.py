@@ -25,6 +25,8 @@ from tempcons.run.sweep.gpu import SLURM_ID_VARIABLES, reserve_gpu
 from tempcons.run.sweep.names import job_key, sweep_arguments, sweep_folder
 from tempcons.run.sweep.results import count_states, read_jobs
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[3]
 APP = ROOT / "tests" / "helpers" / "sweep_app.py"
 PLUGINS = {"submitit_local": "submitit", "ray": "ray"}
@@ -178,7 +180,6 @@ def test_a_job_killed_before_its_settings_were_written_was_not_started(tmp_path:
     assert list(read_jobs(tmp_path).index) == ["0"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("launcher", ["basic", "submitit_local", "ray"])
 def test_a_killed_sweep_runs_only_what_is_missing(tmp_path: Path, launcher: str) -> None:
     folder, arguments = tmp_path / "sweeps" / "s", ["alpha=0.04,0.08,0.12", *launched_by(launcher)]
@@ -199,7 +200,6 @@ def test_a_killed_sweep_runs_only_what_is_missing(tmp_path: Path, launcher: str)
     assert {path: path.stat().st_mtime_ns for path in finished} == finished
 
 
-@pytest.mark.slow
 def test_failing_job_does_not_stop_the_others(tmp_path: Path) -> None:
     code, output = sweep(tmp_path, "alpha=-1,0.04,2,0.08")
     assert code == 1 and "2 done, 2 failed" in output, output
@@ -208,7 +208,6 @@ def test_failing_job_does_not_stop_the_others(tmp_path: Path) -> None:
     assert output.index("E_lai") < output.index("failed: alpha=-1") and "drift" not in output
 
 
-@pytest.mark.slow
 def test_the_same_sweep_twice_at_once_runs_every_job_once(tmp_path: Path) -> None:
     both = [start(tmp_path, "alpha=0.04,0.08") for _ in range(2)]
     for started in both:
@@ -217,7 +216,6 @@ def test_the_same_sweep_twice_at_once_runs_every_job_once(tmp_path: Path) -> Non
     assert [len(path.read_text(encoding="utf-8").split()) for path in tmp_path.glob("sweeps/s/*/ran.txt")] == [1, 1]
 
 
-@pytest.mark.slow
 def test_a_search_leaves_failed_trials_out(tmp_path: Path) -> None:
     pytest.importorskip("hydra_plugins.hydra_optuna_sweeper", reason="the extra 'sweeps' isn't installed")
     search = ["hydra/sweeper=pareto", "hydra.sweeper.n_trials=4", "sweep.objectives=[e_warp,distance]"]

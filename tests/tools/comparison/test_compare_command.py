@@ -18,6 +18,8 @@ from tempcons.commands.compare import names_of
 from tempcons.networks.weights import registry
 from tempcons.run.metrics import identity
 
+pytestmark = pytest.mark.slow
+
 FRAMES, DROPPED_OUT = 10, 6
 
 
@@ -59,6 +61,7 @@ def results(root: Path) -> tuple[Path, dict]:
     return path.parent, json.loads(path.read_bytes())
 
 
+@pytest.mark.journey
 def test_flicker_and_drop_outs_are_scored_and_shown(compare, tmp_path):
     outcome = compare("--names", "<b>ours</b>", "[theirs]", "--", "talk", "steady", "flickering")
     assert outcome.code == 0, outcome.err

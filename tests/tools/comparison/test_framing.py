@@ -2,12 +2,15 @@
 
 import cv2
 import numpy as np
+import pytest
 from videos import demo_clip, encode
 
 from tempcons.base.cache import Cache
 from tempcons.tools.comparison.run import match_videos
 from tempcons.video.clip import ClipConfig
 from tempcons.video.read import probe, read_pyav
+
+pytestmark = pytest.mark.slow
 
 
 def test_a_crop_is_reported_and_undone_even_at_the_size_of_the_source(tmp_path):

@@ -12,6 +12,8 @@ from tempcons.errors import InputError
 from tempcons.tools.deflicker.data_maps import FalseColours, find_false_colours
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 TOTAL = 17
 ORIGINAL = panning(TOTAL)
 BALL = np.stack([cv2.circle(np.zeros((64, 112), np.uint8), (64 - t, 32), 18, 1, -1) for t in range(TOTAL)]) > 0

@@ -18,6 +18,8 @@ from tempcons.consistency.solver.solve import SceneSolver
 from tempcons.errors import ConfigError, InputError
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 TOTAL = 12
 ORIGINAL = (64 + textured(TOTAL) // 2).astype(np.uint8)
 LIGHT = np.random.default_rng(3).uniform(0.75, 1.2, (TOTAL, 1, 1, 3))

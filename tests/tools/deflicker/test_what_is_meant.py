@@ -15,6 +15,8 @@ from tempcons.video.encode import VideoSettings
 from tempcons.video.signatures import FULL_AREA
 from tempcons.video.write import write_video
 
+pytestmark = pytest.mark.slow
+
 TOTAL = 14
 
 

@@ -23,6 +23,8 @@ from tempcons.errors import ConfigError
 from tempcons.tools.filters.settings import ApplySettings, parse_settings
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 FACE, WALL = np.s_[..., 170:200, 295:345, :], np.s_[..., :, :120, :]
 
 
@@ -51,10 +53,15 @@ def brightness(result, source):
 
 @pytest.mark.parametrize(
     "how",
-    [{}, {"pixel_format": "yuv420p10le"}, {"pixel_format": "yuv444p"}, {"rotation": 90}, {"times": [0, 1, 2, 5, 6, 9]}],
+    [
+        pytest.param({}, marks=pytest.mark.journey),
+        {"pixel_format": "yuv420p10le"},
+        {"pixel_format": "yuv444p"},
+        {"rotation": 90},
+        {"times": [0, 1, 2, 5, 6, 9]},
+    ],
     ids=str,
 )
-@pytest.mark.journey
 def test_the_face_changes_and_all_else_is_kept(tmp_path, frames, half, how):
     coded = np.ascontiguousarray(np.rot90(frames, -1, (1, 2))) if "rotation" in how else frames
     clip = encode(tmp_path / "talk.mp4", coded, sound_s=0.5, **how)

@@ -24,6 +24,8 @@ from tempcons.tools.filters.catalogue import FOLDER, READY_MADE, find_filter, is
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 OPEN = {"lipstick", "smooth"}
 COMPUTED = OPEN | {"hair"}  # these have no file
 CHIN, JAW, UPPER_LIP, FOREHEAD, LENS = 199, 135, 167, 151, 230  # mesh points
@@ -151,7 +153,6 @@ def test_clip_names_are_not_mistaken_for_filters(tmp_path, monkeypatch):
     assert not any(map(is_filter_name, ["smile", "beard.mp4", "photos", "takes/beard", "C:\\beard"]))
 
 
-@pytest.mark.slow
 def test_the_command_stacks_filters_without_torch(tmp_path, demo):
     Image.fromarray(demo[0]).save(tmp_path / "me.png")
     arguments = ["beard", "lipstick:#a01030", "smooth", str(tmp_path / "me.png"), f"output.root={tmp_path}"]

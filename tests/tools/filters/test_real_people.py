@@ -20,6 +20,8 @@ from tempcons.tools.filters.catalogue import READY_MADE, find_filter
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 OUTLINES = yaml.safe_load(Path(__file__).with_name("outlines.yaml").read_bytes())
 CHIN, BROW = [201, 421, 396, 171], [105, 66, 65, 52]  # polygons of mesh points
 
@@ -153,7 +155,6 @@ def test_a_smile_keeps_speech(clip, least):
     assert np.corrcoef([list(map(opening, frames)) for frames in (before, after)])[0, 1] > least
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", READY_MADE)
 def test_each_filter_shows_on_twelve_people_and_keeps_their_skin_tone(name):
     """A CIE76 difference of 2.3 is just noticeable. Six of these people are in the parser's training frames."""

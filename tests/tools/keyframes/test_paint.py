@@ -26,6 +26,8 @@ from tempcons.tools.filters.settings import parse_settings
 from tempcons.tools.keyframes.footage import Footage
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 PAINTED = 3  # id of the frame that is painted on
 EXACT = "render.lossless=true"
 
@@ -262,6 +264,7 @@ def test_a_photo_can_be_painted(tmp_path, take):
     assert colour_at(np.asarray(Image.open(painted.result)), head, CHIN) == pytest.approx(BLUE, abs=8)
 
 
+@pytest.mark.journey
 def test_frame_writes_a_canvas_that_paint_refuses_while_it_is_unpainted(tmp_path, take, capsys):
     ended = train(["frame", str(take.path), "frame=3"], capsys, tmp_path)
     canvas = Path("outputs", "painted", "talk_frame_3.png")

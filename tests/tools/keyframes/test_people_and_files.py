@@ -14,6 +14,8 @@ from tempcons.tools.filters.settings import parse_settings
 from tempcons.tools.keyframes.footage import Footage
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 
 def paint(folder, clip, pictures, *settings):
     painted = tempcons.paint(clip, pictures, f"output.root={folder / 'out'}", "render.lossless=true", *settings)

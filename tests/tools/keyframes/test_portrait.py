@@ -23,6 +23,8 @@ from tempcons.tools.filters.settings import parse_settings
 from tempcons.tools.keyframes.footage import Footage
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 GREEN, EXACT, BADGE = (20, 230, 20), "render.lossless=true", (90, 335)
 
 

@@ -21,6 +21,8 @@ from tempcons.tools.filters.settings import parse_settings
 from tempcons.tools.keyframes.footage import Footage
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 EXACT = "render.lossless=true"
 
 

@@ -17,6 +17,8 @@ from tempcons.tools.keyframes.footage import Footage
 from tempcons.video.profiles import srgb_profile
 from tempcons.video.read import probe, read_pyav
 
+pytestmark = pytest.mark.slow
+
 PAINTED = 2
 
 
