@@ -19,6 +19,8 @@ from tempcons.networks.render import render_batch, render_frames
 from tempcons.run import pipeline
 from tempcons.run.config import Config
 
+pytestmark = pytest.mark.slow
+
 EDITS = {"default": [], "sketch": ["edit=nada_sketch"], "zombie": ["edit=nada_zombie"]}
 ONE_STEP = [f"{fit}.steps=1" for fit in ("inversion.codes", "inversion.noise", "phase1", "phase2")] + [
     "phase1.epochs=1"
@@ -66,7 +68,6 @@ def stage(folder: Path, name: str) -> tuple[dict, np.ndarray]:
 
 
 @pytest.mark.gpu
-@pytest.mark.slow
 def test_a_cpu_repeats_the_run_of_a_gpu(tmp_path):
     """With small random networks."""
     clip, points = face_clip(tmp_path, 3)
@@ -84,7 +85,6 @@ def test_a_cpu_repeats_the_run_of_a_gpu(tmp_path):
 
 
 @pytest.mark.gpu
-@pytest.mark.slow
 def test_the_real_networks_run_on_a_gpu_and_the_first_lines_say_how(tmp_path, caplog):
     """At half of a GPU's default size, which the test of the documented settings checks."""
     with caplog.at_level("INFO"), a_gpu():

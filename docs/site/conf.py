@@ -28,9 +28,8 @@ SECTIONS = {
 myst_heading_anchors = 4  # the same anchors as on GitHub
 nb_execution_mode = "off"  # the notebooks show their stored outputs
 highlight_language = "text"
-smartquotes = False  # they would turn --flag into a dash
 
-autodoc_default_options = {"members": True, "show-inheritance": True}
+autodoc_default_options = {"members": True, "special-members": "__call__", "show-inheritance": True}
 autodoc_inherit_docstrings = False  # those of PyTorch and Lightning would bury ours
 napoleon_use_ivar = True
 maximum_signature_line_length = 80
@@ -38,6 +37,7 @@ toc_object_entries_show_parents = "hide"
 
 html_theme, html_title = "furo", f"{project} {release}"
 html_favicon = "../../tempcons/app/page/logo.svg"
+html_static_path = html_css_files = ["tables.css"]
 html_extra_path = ["index.html"]
 html_show_copyright = html_copy_source = False
 
@@ -46,9 +46,8 @@ def add_sidebar(app: Sphinx, page: str, source: list[str]) -> None:
     """Append the tables of contents to the README, which has to stay plain Markdown in the repository."""
     if page == root_doc:
         for caption, pages in SECTIONS.items():
-            source[0] += "\n".join(
-                ["\n```{toctree}", ":hidden:", ":glob:", f":caption: {caption}", "", *pages, "```\n"]
-            )
+            lines = "```{toctree}", ":hidden:", ":glob:", f":caption: {caption}", "", *pages, "```"
+            source[0] += "".join(f"\n{line}" for line in lines)
 
 
 def setup(app: Sphinx) -> None:

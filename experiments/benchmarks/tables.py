@@ -221,18 +221,19 @@ def decoder_jobs(options: Options) -> Iterator[Job]:
 
 
 def decoder_table(rows: pd.DataFrame) -> str:
-    """Format the changes from the direct edit."""
+    """Format each video's median change from the direct edit."""
+    medians = rows[rows.video != "direct"].groupby("video", sort=False).median(numeric_only=True)
     cells = {
-        f"{row.job}, {row.video}": {
+        video: {
             "E_warp, DIS": f"{100 * (row.e_warp - 1):+.0f} %",
             "E_warp, Farneback": f"{100 * (row.e_warp_2 - 1):+.0f} %",
             "sharpness": row.sharpness,
             "motion": row.motion,
-            "processor seconds": None if pd.isna(row.seconds) else f"{row.seconds:.1f}",
+            "processor seconds": None if pd.isna(row.seconds) else f"{row.seconds:.0f}",
         }
-        for _, row in rows[rows.video != "direct"].iterrows()
+        for video, row in medians.iterrows()
     }
-    return markdown("clip, video", cells)
+    return markdown(f"median of {rows.job.nunique()} edits", cells)
 
 
 def timed_run_jobs(options: Options) -> Iterator[Job]:

@@ -21,7 +21,7 @@ from tempcons.networks.training.losses import nearby_codes
 
 
 class GeneratorTunePhase(ConsistencyPhase):
-    """Minimises L_II over the generator's weights.
+    """Phase 2, a LightningModule: fine-tunes the generator's weights, by minimising L_II (Eq. 5 and 8).
 
     Args:
         generator: the generator of the direct edit. A copy is tuned; the original is the reference of L_r.

@@ -21,7 +21,7 @@ from tempcons.networks.training.typical_codes import typical_codes
 
 
 class LatentMLPPhase(ConsistencyPhase):
-    """Minimises L_I over the weights of the MLP f.
+    """Phase 1, a LightningModule: trains an MLP f that refines the latent codes, by minimising L_I (Eq. 3).
 
     Args:
         generator: the generator of the direct edit; frozen.

@@ -152,6 +152,7 @@ def test_phase_key_depends_only_on_settings_that_the_phase_uses(tmp_path):
     assert same == {("lambda_r", "phase1"), ("alpha", "phase2"), ("workers", "phase1"), ("workers", "phase2")}
 
 
+@pytest.mark.slow
 def test_measuring_curves_and_gradients_changes_no_result(tmp_path):
     recipe, edited = (
         tiny_recipe(mapper="motion", phase1=PhaseSettings(1.0, 1), phase2=PhaseSettings(1e-3, 1)),
@@ -175,6 +176,7 @@ def test_diverging_fit_raises(tmp_path):
         run_phase("phase1", tmp_path, phase1=PhaseSettings(1e30, 3))
 
 
+@pytest.mark.slow
 def test_checkpointing_changes_no_result(tmp_path):
     results = (run_phase("phase2", tmp_path / str(on), replace(CPU, checkpointing=on)) for on in (False, True))
     torch.testing.assert_close(*map(trained_state, results))

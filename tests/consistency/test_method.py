@@ -91,6 +91,7 @@ def test_one_of_our_generators_is_taken_as_it_is():
 
 
 @pytest.mark.gpu
+@pytest.mark.slow
 def test_normalised_weights_and_codes_on_a_gpu():
     layer = nn.utils.weight_norm(nn.Linear(6, 3 * 8 * 8))
     generator = nn.Sequential(nn.Flatten(), layer, nn.Tanh(), nn.Unflatten(1, (3, 8, 8)))

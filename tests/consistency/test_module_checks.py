@@ -15,6 +15,8 @@ from tempcons.errors import TempconsError
 from tempcons.networks.module_generator import ModuleGenerator
 from tempcons.networks.render import render_frames
 
+pytestmark = pytest.mark.slow
+
 SHORT = ("phase1.steps=1", "phase1.epochs=1", "phase2.steps=2", "flow=dis", "min_sharpness=0")
 
 

@@ -146,6 +146,7 @@ QUICK = "phase1.steps=1", "phase2.steps=1", "flow=dis", "domain=out"
 LAGGING = torch.tensor(SWAY[:8] / 2).float()[:, None, None].repeat(1, 1, 2)
 
 
+@pytest.mark.slow
 def test_a_users_module_gets_the_moved_video_and_loads_it_again(tmp_path):
     result = tempcons.make_consistent(Shifting(), LAGGING, *QUICK, source=swaying(SWAY[:8]).images()[..., :96, :144])
     assert result.generator(result.codes).clamp(-1, 1).equal(result.frames)

@@ -35,6 +35,7 @@ def in_table(phases, frames):
     return pytest.approx(validated(phases.measurements.table({"video": frames})["video"].summary, ""), rel=1e-4)
 
 
+@pytest.mark.slow
 def test_a_few_pairs_estimate_a_video_whose_error_comes_in_bursts():
     random, times = np.random.default_rng(0), np.arange(100)
     source, noise = pan(speed=0, frames=100)[:, :32, :32], random.normal(size=(100, 32, 32, 3))
@@ -151,6 +152,7 @@ def test_each_phase_can_deliver_its_best_state_and_has_its_own_files(tmp_path, d
         assert not last["phase1"].codes.equal(results["phase1"].codes)
 
 
+@pytest.mark.slow
 def test_a_resumed_phase_remembers_its_best_state(tmp_path, monkeypatch):
     recipe = replace(RECIPE, phase2=PhaseSettings(1e-3, 4, steps=2))
 

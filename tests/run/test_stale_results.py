@@ -88,7 +88,7 @@ WITHOUT_CASE = {
     "they need other files or processes": "codes clip.fps stitch.tuning trainer.devices",
 }
 CASES = [(run, change) for run, changes in CHANGES.items() for change in changes.split()]
-SAMPLE = {(STYLE, "residual_motion=false"), *random.Random(0).sample(CASES, 5)}  # the others are slow
+SAMPLE = {(STYLE, "residual_motion=false"), *random.Random(0).sample(CASES, 5)}
 IN_FULL = {*SAMPLE, *((run, changes.split()[0]) for run, changes in CHANGES.items())}
 WITH_TIMES = {"manifest.json", "report.html", "epochs.csv"}
 

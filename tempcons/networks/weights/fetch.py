@@ -77,10 +77,10 @@ def fetch_packaged(names: Iterable[str]) -> None:
         WeightsError: as :func:`fetch`, or the weights folder can't be written to.
     """
     folder = weights_folder()
-    missing = {item.name: item.what for item in map(entry, names) if item.when_needed and not item.path.is_file()}
+    missing = [item.name for item in map(entry, dict.fromkeys(names)) if item.when_needed and not item.path.is_file()]
     if not missing or IS_DRY_RUN.get():
         return
-    log.warning("first run: fetching %s to %s", "; ".join(missing.values()), folder)
+    log.warning("first run: fetching %s to %s", ", ".join(missing), folder)
     try:
         folder.mkdir(parents=True, exist_ok=True)
         with FileLock(folder / ".lock"):  # the jobs of a sweep start together
