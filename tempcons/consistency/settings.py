@@ -151,7 +151,7 @@ class Recipe:
         return replace(self, phase1=phase1, phase2=phase2, weight_decay=second * self.weight_decay)
 
 
-RECIPE = tuple(settings_of(Recipe))  # the names of a recipe's settings
+RECIPE: tuple[str, ...] = tuple(settings_of(Recipe))  # the names of a recipe's settings
 
 
 def build_recipe(values: dict[str, Any]) -> Recipe:

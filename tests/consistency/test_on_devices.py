@@ -38,6 +38,7 @@ class Uploads(TorchFunctionMode):
 
 
 @pytest.mark.gpu
+@pytest.mark.filterwarnings("ignore:GPU available but not used", "ignore:Total length of")
 def test_a_step_copies_nothing_to_the_gpu_but_its_batch():
     uploads = []
 

@@ -130,6 +130,7 @@ def keeping_the_best(folder, devices=1):
 
 @pytest.mark.parametrize("devices", [1, pytest.param(2, marks=pytest.mark.slow)])
 @pytest.mark.usefixtures("fork_server")
+@pytest.mark.filterwarnings("ignore:Checkpoint directory")
 def test_each_phase_can_deliver_its_best_state_and_has_its_own_files(tmp_path, devices):
     trainer = keeping_the_best(tmp_path / "kept", devices)
     with RunLog([], tmp_path, {}) as log:
@@ -153,6 +154,7 @@ def test_each_phase_can_deliver_its_best_state_and_has_its_own_files(tmp_path, d
 
 
 @pytest.mark.slow
+@pytest.mark.filterwarnings("ignore:Checkpoint directory")
 def test_a_resumed_phase_remembers_its_best_state(tmp_path, monkeypatch):
     recipe = replace(RECIPE, phase2=PhaseSettings(1e-3, 4, steps=2))
 
