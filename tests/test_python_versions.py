@@ -47,7 +47,7 @@ def fake_python(path: Path, prelude: str = "") -> Path:
 
 
 def make_setup(python: Path, venv: Path) -> subprocess.CompletedProcess:
-    command = ["make", "setup", f"PYTHON={python}", f"VENV={venv}", "UV="]
+    command = ["make", "setup", f"PYTHON={python}", f"VENV={venv}", "UV=", "TORCH="]
     return subprocess.run(command, cwd=ROOT, capture_output=True, encoding="utf-8")
 
 

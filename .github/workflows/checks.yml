@@ -31,4 +31,6 @@ jobs:
         with:
           path: ~/.cache/tempcons
           key: weights ${{ matrix.targets }} ${{ hashFiles('tempcons/networks/weights/manifest.yaml') }}
-      - run: make ${{ matrix.targets }} TORCH=cpu
+      - run: make ${{ matrix.targets }}
+        env:
+          PIP_NO_CACHE_DIR: "1" # a second copy of PyTorch could fill the disk
