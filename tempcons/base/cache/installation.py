@@ -7,7 +7,7 @@ from importlib import metadata
 from pathlib import Path
 from typing import Any
 
-from tempcons.base.cache.keys import hash_file, make_key
+from tempcons.base.cache.keys import hash_file_once, make_key
 
 PACKAGE_FOLDER = Path(__file__).parents[2]
 # The manifest has the hashes of the networks that are downloaded.
@@ -24,7 +24,7 @@ LIBRARIES = (
 @cache
 def installation_key() -> dict[str, Any]:
     """Return the version of each installed library, and a digest of the weights. No library is imported."""
-    weights = {path.name: hash_file(path) for pattern in WEIGHT_FILES for path in PACKAGE_FOLDER.glob(pattern)}
+    weights = {path.name: hash_file_once(path) for pattern in WEIGHT_FILES for path in PACKAGE_FOLDER.glob(pattern)}
     return {"libraries": library_versions(LIBRARIES), "weights": make_key("weights", weights)}
 
 

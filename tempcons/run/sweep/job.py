@@ -14,6 +14,7 @@ from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.cache import component_key, hash_file, hash_named_files, make_key, write_json
 from tempcons.base.cache.installation import installation_key
+from tempcons.base.cache.keys import hash_file_once
 from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.exit_codes import explain_unwritable
 from tempcons.base.settings.catalogue import Catalogue
@@ -126,15 +127,17 @@ def code_key(config: DictConfig, folders: Sequence[Path]) -> str:
         path for pattern in ("*.py", "*.yaml", "*.png", "*.safetensors") for path in sorted(PACKAGE.rglob(pattern))
     ]
     catalogue = Catalogue(tuple(folders))
-    hashes = {str(path.relative_to(PACKAGE.parent)): hash_file(path) for path in files}
+    hashes = {str(path.relative_to(PACKAGE.parent)): hash_file_once(path) for path in files}
     hashes |= {f"edit={name}": hash_file(path) for name, path in catalogue.files("edit").items()}
-    settings = [OmegaConf.to_container(config, resolve=True), catalogue.listing("edit")]
+    edits = catalogue.listing("edit")
+    settings = [OmegaConf.to_container(config, resolve=True), edits]
     components = [component for component in components_in(settings) if not component.target.startswith("tempcons.")]
     make_importable((component.target for component in components), catalogue.folders)
     hashes |= {component.where: make_key("component", component_key(component)) for component in components}
     hashes["installation"] = make_key("installation", installation_key())
     masks = [pigment.mask for effect in effect_table().effects.values() for pigment in effect.pigments]
-    own_edits = [values for name, values in catalogue.listing("edit").items() if name not in Catalogue().files("edit")]
+    bundled_edits = Catalogue().names("edit")
+    own_edits = [values for name, values in edits.items() if name not in bundled_edits]
     named = hash_named_files([own_edits, os.environ.get(OWN_FILE_VARIABLE), masks])
     return make_key("code", {**hashes, "named files": named})
 

@@ -85,9 +85,12 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     changed = [setting_name(argument) for argument in typed]
 
     overrides = renew(saved.overrides)
-    overrides = [*_changed_choices(saved, overrides), *overrides]
+    before = _first_job(overrides, saved)
+    if choices := _changed_choices(saved, overrides, before["hydra"]["runtime"]["choices"]):
+        overrides = [*choices, *overrides]
+        before = _first_job(overrides, saved)
     kept = _without(overrides, [*changed, "sweep.name"])
-    before, after = _first_job(overrides, saved), _first_job([*kept, *typed], saved)
+    after = before if [*kept, *typed] == overrides else _first_job([*kept, *typed], saved)
     # A group such as recipe sets values under other names than its own.
     changed += [name for name, _ in _differences(before, after)]
     skipped = [*changed, *swept_settings(overrides), *NOT_IN_KEY, *_replaced_groups(saved), "edit.description"]
@@ -117,9 +120,8 @@ def _first_job(overrides: Sequence[str], saved: SavedRun) -> Any:
     return OmegaConf.to_container(compose_overrides([*_search_path(saved), *job], True))
 
 
-def _changed_choices(saved: SavedRun, overrides: Sequence[str]) -> list[str]:
-    """Return ``GROUP=OPTION`` for the groups whose default was another when the run was made."""
-    today = _first_job(overrides, saved)["hydra"]["runtime"]["choices"]
+def _changed_choices(saved: SavedRun, overrides: Sequence[str], today: dict[str, Any]) -> list[str]:
+    """Return ``GROUP=OPTION`` for the groups whose default was another than ``today`` when the run was made."""
     choices = {group: option for group, option in saved.runtime.get("choices", {}).items() if group in today}
     different = [f"{group}={option}" for group, option in choices.items() if option and option != today[group]]
     return renew(_without(different, ["hydra", *map(setting_name, overrides)]))
