@@ -48,6 +48,14 @@ def test_cycle_loss_is_weighted_by_visibility():
     assert losses.cycle_loss(error, visible).item() == pytest.approx((2 + 2) / 1.5 + 1)
 
 
+def test_cycle_loss_cannot_be_lowered_by_hiding_pixels():
+    error = rows([2.0, 4.0]).requires_grad_()
+    visible = rows([1, 0.5]).requires_grad_()
+    losses.cycle_loss(error, visible).backward()
+    assert error.grad.all()
+    assert visible.grad is None
+
+
 def test_code_update_and_residual_loss():
     codes, residual = torch.ones(2, 1, 2), torch.tensor([[[1.0, -2.0]], [[0.0, 3.0]]])
     assert losses.update_codes(codes, residual, 0.1).flatten().tolist() == pytest.approx([1.1, 0.8, 1, 1.3])

@@ -10,6 +10,7 @@ from torch.utils.data import DistributedSampler
 
 from tempcons.consistency.edited_video import AnchorWindow, anchor_windows
 from tempcons.consistency.pairs import AnchorPairDataModule, anchor_pairs, neighbour_pairs, stack_pair
+from tempcons.consistency.patches import CENTRE_EVERY
 
 IDS = [FIRST_ID + STRIDE * k for k in range(FRAMES)]
 ANCHOR = IDS[FRAMES // 2]
@@ -66,6 +67,13 @@ def test_the_order_depends_on_seed_and_epoch_alone():
     torch.manual_seed(99)
     assert visited("both", epoch=1, seed=3) == first
     assert visited("both", epoch=2, seed=3) != first != visited("both", epoch=1, seed=4)
+
+
+def test_the_steps_at_the_centre_take_the_pair_with_the_rare_frame():
+    edited = replace(tiny_edited(), rarity=torch.tensor([1.0, 0, 0, 0, 0]))
+    data = AnchorPairDataModule(edited, edited.codes, "both", rare_frames=True)
+    pairs = [tuple(batch["frame_ids"][0].tolist()) for batch in data.train_dataloader()]
+    assert set(pairs[CENTRE_EVERY - 1 :: CENTRE_EVERY]) == {(ANCHOR, FIRST_ID)}
 
 
 def test_batch_contents_match_its_frame_ids():

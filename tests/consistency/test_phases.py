@@ -76,7 +76,7 @@ def mean_over(values: Tensor, mask: Tensor) -> Tensor:
     return (values * mask).sum() / mask.sum()
 
 
-def reference_losses(images: Tensor, batch: Batch, k: float) -> dict[str, Tensor]:
+def reference_losses(images: Tensor, batch: Batch, k: float, outside_power: float = 1.0) -> dict[str, Tensor]:
     """Compute L_photo, L_eps and, in-domain, L_M of one pair, one direction at a time."""
     images = images.clamp(-1, 1)
     forward, backward = ColourFlow().pair(images[:1], images[1:])
@@ -91,7 +91,7 @@ def reference_losses(images: Tensor, batch: Batch, k: float) -> dict[str, Tensor
             to_input = distance_map(image, batch["input"][:, i])
             changed = to_input.clamp(0, 1)
             mask = (visible + changed).clamp(0, 1)
-            terms["m"] = terms["m"] + mean_over(to_input, 1 - changed)
+            terms["m"] = terms["m"] + mean_over(to_input, (1 - changed) ** outside_power)
         terms["photo"] = terms["photo"] + mean_over(distance_map(image, warped), mask * inside)
         terms["eps"] = terms["eps"] + mean_over(error, visible * inside)
     return terms
@@ -128,6 +128,14 @@ def test_phase_2_minimises_eq_5_and_8(domain):
     assert r > 0 and (terms["m"] > 0) == (domain == "in")
     assert phase.training_step(batch, 0).item() == pytest.approx(expected.item(), rel=1e-4)
     assert ("loss/m" in phase.logged) == (domain == "in")
+
+
+def test_outside_power_reaches_eq_6():
+    phase, batch = make_phase("generator", "in", tiny_recipe(outside_power=4.0, lambda_m=1.0))
+    images = phase.generator.synthesis(stack_pair(batch["codes"]))
+    expected = reference_losses(images, batch, 10.0, outside_power=4.0)["m"]
+    phase.training_step(batch, 0)
+    assert phase.logged["loss/m"].item() == pytest.approx(expected.item(), rel=1e-4)
 
 
 def test_added_losses_are_included_when_weighted():

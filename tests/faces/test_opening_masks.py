@@ -1,9 +1,12 @@
 """Where lids or lips open, the phases see an occlusion and not flicker."""
 
+from dataclasses import replace
+
 import torch
-from tiny import SIZE, ZeroFlow, tiny_lpips, tiny_recipe
+from tiny import FRAMES, SIZE, ZeroFlow, tiny_edited, tiny_lpips, tiny_recipe
 
 from tempcons.consistency.flow_masks import FlowMaskCallback, RenderedPair
+from tempcons.consistency.pairs import AnchorPairDataModule
 from tempcons.faces.opening_masks import OpeningMasks
 
 LEFT, RIGHT = (..., slice(7, 9), slice(6, 10)), (..., slice(7, 9), slice(22, 26))
@@ -31,3 +34,10 @@ def test_a_closed_eye_is_no_difference_for_the_pixels_around_it():
     openings = wink(2).unoccluded([0, 1], [1, 0], SIZE)
     flow = FlowMaskCallback(ZeroFlow(), SIZE, tiny_recipe())(pair, None, openings)
     assert pair.distance_map(flow.warped).max() < 1e-6
+
+
+def test_only_the_pairs_with_the_wink_have_an_occluded_eye():
+    edited = replace(tiny_edited(), masks=wink(FRAMES))
+    dataset = AnchorPairDataModule(edited, edited.codes).dataset
+    assert dataset.load([2, 1])["unoccluded"][LEFT].max() == 0
+    assert dataset.load([2, 3])["unoccluded"].min() == 1

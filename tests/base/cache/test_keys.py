@@ -17,6 +17,8 @@ from tiny import FRAMES, ROOT, tiny_edited, tiny_generator, tiny_recipe
 from tempcons.base.cache import Cache, installation, make_key
 from tempcons.base.frames import Frames, store_frames
 from tempcons.consistency.edited_video import AnchorWindow, EditedVideo
+from tempcons.consistency.settings import PhaseSettings
+from tempcons.errors import NotCachedError
 from tempcons.faces.opening_masks import OpeningMasks
 
 
@@ -71,6 +73,39 @@ def test_a_phase_depends_on_every_field_of_the_video(tmp_path):
 
     assert len({phase_key(), *(phase_key(**{name: value}) for name, value in changes.items())}) == 1 + len(changes)
     assert phase_key(folder=Path("elsewhere"), unedited=None) == phase_key()
+
+
+def test_phase_2_depends_on_the_codes_of_phase_1(tmp_path):
+    phases = phases_of(tiny_edited(), tiny_recipe(phase2=PhaseSettings(1e-3, 1, steps=1)), tmp_path)
+    codes = phases.video.codes
+    assert key(phases.tune_generator(codes).frames) != key(phases.tune_generator(codes + 1).frames)
+
+
+def test_the_motion_step_depends_on_what_it_reads_of_the_video(tmp_path):
+    edited = tiny_edited()
+    changes = {
+        "frames": edited.aligned,
+        "aligned": edited.frames,
+        "scenes": (range(2), range(2, FRAMES)),
+        "masks": OpeningMasks(torch.zeros(FRAMES, 3, 5)),
+        "domain": "out",
+    }
+    phases_of(edited, tiny_recipe(), tmp_path).moved(edited.frames)
+    only_cached = Cache(tmp_path, dry_run=True)
+    phases_of(edited, tiny_recipe(alpha=0.5), only_cached).moved(edited.frames)
+    for name, value in changes.items():
+        changed = replace(edited, **{name: value})
+        with pytest.raises(NotCachedError, match="motion"):
+            phases_of(changed, tiny_recipe(), only_cached).moved(changed.frames)
+
+
+def test_the_metrics_depend_on_the_source(tmp_path):
+    def error_along(source):
+        video = replace(tiny_edited(), aligned=source, domain="out")
+        return phases_of(video, tiny_recipe(), tmp_path).measurements.direct.summary["e_warp_lai2018"]
+
+    assert error_along(tiny_edited().aligned) > 0
+    assert error_along(None) is None
 
 
 @pytest.mark.parametrize("library", ["torch", "opencv-python-headless", "av"])

@@ -97,6 +97,11 @@ def test_no_pair_across_a_cut_is_measured(videos):
     assert errors["known"] < 0.1 * errors["unknown"]
 
 
+def test_frames_on_both_sides_of_a_gap_are_no_neighbours(videos):
+    sample = videos["clean"].select([0, 1, 6, 7])
+    assert Evaluator(sample, [DISFlow()], None, None, gaps=[2]).neighbours == [(0, 1), (2, 3)]
+
+
 def test_flow_of_large_frames_is_computed_at_a_smaller_size(videos):
     seen = set()
 

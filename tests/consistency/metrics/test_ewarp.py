@@ -7,7 +7,7 @@ import torch
 from torch import Tensor
 
 from tempcons.compat.metrics import NanMean, WarpError, e_warp_lai2018, running_mean
-from tempcons.consistency.metrics.ewarp import e_warp, mean_motion
+from tempcons.consistency.metrics.ewarp import OwnFlow, e_warp, mean_motion
 
 
 def still(batch: int = 1) -> tuple[Tensor, Tensor]:
@@ -29,6 +29,18 @@ def test_e_warp_by_hand():
     # The last pixel leaves the image, so it doesn't count.
     everywhere = e_warp(a, b, flow, torch.ones_like(mask))
     torch.testing.assert_close(everywhere, torch.tensor([3 * 0.01]))
+
+
+def test_a_pixel_that_the_next_frame_covers_is_no_flicker():
+    # A white pixel moves two places to the right, over a still black row.
+    a = torch.tensor([-1.0, 1, -1, -1, -1]).expand(1, 3, 1, 5)
+    b = a.roll(2, dims=3)
+    forward = torch.zeros(1, 2, 1, 5)
+    forward[0, 0, 0, 1] = 2
+    backward = -forward.roll(2, dims=3)
+    pair = OwnFlow(a, b, forward, backward)
+    assert pair.e_warp.item() == pytest.approx(0, abs=1e-6)
+    assert pair.motion_px.item() == pytest.approx(2 / 4)
 
 
 def test_lai2018_averages_over_channels():
