@@ -62,10 +62,19 @@ def bake_surface(references: ReferenceFrames, config: SurfaceConfig) -> Surface:
     """Bake the surface layer of one scene from its reference frames."""
     geometry, quality = references.geometry, frame_quality(references.geometry)
     views, meshes = [], []
+    without_mesh = 0
     for index in range(len(geometry)):
         images = [render(index, references.size) for render in (references.before, references.after)]
-        meshes.append(_fit_meshes(images, geometry.in_crop(index, references.size)))
-        views.append(_unwrap_change(images, meshes[-1], geometry, index))
+        source = geometry.in_crop(index, references.size)
+        fitted = _fit_meshes(images, source)
+        if fitted is None:
+            without_mesh += 1
+            fitted = np.stack([source, source])
+        meshes.append(fitted)
+        views.append(_unwrap_change(images, fitted, geometry, index))
+    if without_mesh:
+        message = "stitch: no mesh fits %d of %d rendered reference frames; their change of shape is ignored"
+        log.warning(message, without_mesh, len(geometry))
     change, shading = _blend_views(views, quality / quality.max())
     structure = gray(change - blur(change, STRUCTURE_SIGMA))
     amplified = config.contrast * structure
@@ -96,12 +105,11 @@ def _region_weights(region: SurfaceRegion) -> np.ndarray:
     return 1 - ramp(np.hypot((x - centre_x) / half_width, (y - centre_y) / half_height), (1.0, 1.3))
 
 
-def _fit_meshes(images: list[np.ndarray], source: np.ndarray) -> np.ndarray:
-    """Fit meshes (2, 468, 3) to both images, using the same window so that the network's errors cancel."""
+def _fit_meshes(images: list[np.ndarray], source: np.ndarray) -> np.ndarray | None:
+    """Fit meshes (2, 468, 3) to both images in one window, so that the network's errors cancel; None without a face."""
     fits = [measure_mesh(image.clip(0, 255).astype(np.uint8), source) for image in images]
     if min(presence for _, presence in fits) < ABSENT:
-        log.warning("stitch: no face mesh was found in a rendered reference frame; its change of shape is ignored")
-        return np.stack([source, source])
+        return None
     return np.stack([fit.points for fit, _ in fits])
 
 
