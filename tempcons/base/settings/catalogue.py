@@ -29,8 +29,7 @@ class Catalogue:
 
     def listing(self, group: str) -> dict[str, dict[str, Any]]:
         """Return what each option's own file sets, without its defaults list. This is quick, as it needs no Hydra."""
-        loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-        return {name: yaml.load(path.read_bytes(), loader) or {} for name, path in self.files(group).items()}
+        return {name: copy.deepcopy(_parse(path.read_bytes())) for name, path in self.files(group).items()}
 
     def load(self, group: str, name: str) -> dict[str, Any]:
         """Compose the settings of one option as a run does. Interpolations are not resolved.
@@ -46,6 +45,12 @@ class Catalogue:
         """The override that makes Hydra search the user's folders, if there are any."""
         sources = [f"file://{folder}" for folder in self.folders]
         return [f"hydra.searchpath={json.dumps(sources, ensure_ascii=False)}"] if sources else []
+
+
+@lru_cache(256)
+def _parse(content: bytes) -> dict[str, Any]:
+    """Parse a file's content once; each job of a sweep lists the edits several times."""
+    return yaml.load(content, getattr(yaml, "CSafeLoader", yaml.SafeLoader)) or {}
 
 
 @lru_cache(256)
