@@ -2,7 +2,7 @@
 # make test    the method, the settings, and one journey for each command; PYTEST_ARGS="-k warp" picks some
 # make test-quick     the same without the journeys
 # make test-all       all tests; it installs the extras
-# make test-settings  the tests of the settings, without the caches that make the tests fast
+# make test-settings  the quick tests of the settings, without the caches that make the tests fast
 # make test-gpu       the tests of the simulated GPU, on a real one; they are skipped without it
 # make lint    ruff, import-linter and mypy; make format mends what ruff can
 # make docs    the manual and the API reference as a website, in build/site; any warning fails it
@@ -51,7 +51,7 @@ CHECK_VERSION := import sys; low, high = (tuple(map(int, v.split("."))) for v in
 REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
 
 .DEFAULT_GOAL := demo
-.PHONY: setup demo test test-quick test-all test-settings test-gpu lint format docs figures bytecode venv-rebuild torch-switch
+.PHONY: setup demo test test-quick test-all test-settings test-gpu lint format docs figures venv-rebuild torch-switch
 
 setup: $(INSTALLED)
 
@@ -106,28 +106,26 @@ $(WITH_DOCS): $(RUNNABLE)
 demo: $(RUNNABLE)
 	$(RUN)/python train.py $(DEMO_ARGS)
 
-# The tests start many processes. Where PYTHONDONTWRITEBYTECODE is set, each would compile the package again.
-bytecode: $(INSTALLED)
-	@$(RUN)/python -m compileall -q tempcons
-
+# The tests start many processes. Without bytecode, each would compile the package and the tests again.
+PYTEST_ALONE := PYTHONDONTWRITEBYTECODE= $(RUN)/python -m pytest
 # One thread for each process: more would fight over the cores.
-PYTEST := OMP_NUM_THREADS=1 $(RUN)/python -m pytest -n 2 --dist loadfile
+PYTEST := OMP_NUM_THREADS=1 $(PYTEST_ALONE) -n 2
 
-test: $(INSTALLED) bytecode
+test: $(INSTALLED)
 	$(PYTEST) -m "not slow or journey" $(PYTEST_ARGS)
 
-test-quick: $(INSTALLED) bytecode
+test-quick: $(INSTALLED)
 	$(PYTEST) -m "not slow" $(PYTEST_ARGS)
 
-test-all: $(WITH_EXTRAS) bytecode
+test-all: $(WITH_EXTRAS)
 	$(PYTEST) $(PYTEST_ARGS)
 
-test-settings: $(INSTALLED) bytecode
-	TEMPCONS_TEST_CACHES=0 $(PYTEST) -m settings $(PYTEST_ARGS)
+test-settings: $(INSTALLED)
+	TEMPCONS_TEST_CACHES=0 $(PYTEST) -m "settings and not slow" $(PYTEST_ARGS)
 
 # One process, so that the tests don't share the GPU's memory. TF32 is off, as some compare its results with the CPU's.
-test-gpu: $(INSTALLED) bytecode
-	TEMPCONS_TEST_GPU=1 NVIDIA_TF32_OVERRIDE=0 $(RUN)/python -m pytest -m gpu -rfEs $(PYTEST_ARGS)
+test-gpu: $(INSTALLED)
+	TEMPCONS_TEST_GPU=1 NVIDIA_TF32_OVERRIDE=0 $(PYTEST_ALONE) -m gpu -rfEs $(PYTEST_ARGS)
 
 figures: $(RUNNABLE)
 	$(RUN)/python -m experiments.figures "$(CLIPS)" $(TABLES) --scale $(SCALE)

@@ -1,4 +1,4 @@
-"""Setup for all tests: offline W&B, a fixed random seed, and shared work."""
+"""Setup for all tests: offline W&B, their order, a fixed random seed, and shared work."""
 
 # ruff: noqa: E402
 
@@ -20,14 +20,23 @@ runpy.run_path(str(SITE / "sitecustomize.py"))
 os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [str(SITE), os.environ.get("PYTHONPATH")]))
 
 import pytest
-import torch
-from shared_work import IS_CACHING, share_composition, share_generator, share_recipes, share_tracking
+from scheduling import UnitScheduling, sort_longest_first
 
 from tempcons.base.runtime.allocator import keep_freed_memory, release_freed_memory
-from tempcons.networks.training.gpu import gpu_problem
+
+# PyTorch is imported inside the functions, because the process that only distributes the tests doesn't need it.
 
 
+def pytest_xdist_make_scheduler(config: pytest.Config, log) -> UnitScheduling:
+    config.option.loadscopereorder = False  # xdist would start with the files that have the most tests
+    return UnitScheduling(config, log)
+
+
+@pytest.hookimpl(trylast=True)  # after the selection by markers
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    from tempcons.networks.training.gpu import gpu_problem
+
+    sort_longest_first(items)
     for item in items:
         if WANTS_REAL_GPU and item.get_closest_marker("gpu") and (problem := gpu_problem()):
             item.add_marker(pytest.mark.skip(reason=f"no usable GPU: {problem}"))
@@ -41,10 +50,10 @@ def pytest_runtest_logstart() -> None:
 
 @pytest.fixture(autouse=True, scope="session")
 def shared_work() -> Iterator[None]:
+    from shared_work import share_work
+
     with pytest.MonkeyPatch.context() as patch:
-        if IS_CACHING:
-            for share in share_composition, share_recipes, share_tracking, share_generator:
-                share(patch)
+        share_work(patch)
         yield
 
 
@@ -57,16 +66,26 @@ def released_memory() -> Iterator[None]:
 @pytest.fixture(autouse=True)
 def same_start() -> None:
     """Seed torch and set up the allocator, so that a test doesn't depend on those that ran before it."""
+    import torch
+
     torch.default_generator.manual_seed(0)
     keep_freed_memory()  # as in a run; the functions of the API switch it off when they return
 
 
 @pytest.fixture
-def fork_server(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Start the processes of ``trainer.devices`` from a server, which imports PyTorch once for all of them.
+def fork_server(monkeypatch: pytest.MonkeyPatch) -> str:
+    """Start the processes of ``trainer.devices`` from a server that imports PyTorch once; return the start method.
 
     They get their arguments pickled, as spawned processes do. ``test_own_components`` has spawned ones.
     """
-    if "forkserver" in multiprocessing.get_all_start_methods():
-        multiprocessing.set_forkserver_preload(["tempcons.consistency.driver"])
-        monkeypatch.setattr("tempcons.networks.training.processes.START_METHOD", "forkserver")
+    if "forkserver" not in multiprocessing.get_all_start_methods():
+        return "spawn"
+    multiprocessing.set_forkserver_preload(["tempcons.consistency.driver"])
+    monkeypatch.setattr("tempcons.networks.training.processes.START_METHOD", "forkserver")
+    return "forkserver"
+
+
+@pytest.fixture
+def without_plots(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Leave the plots out of a sweep's page. They take seconds, and have tests of their own."""
+    monkeypatch.setattr("tempcons.run.sweep.page.plot_url", lambda *_: "")

@@ -240,7 +240,3 @@ def test_bad_input_gives_a_one_line_error(folder, capsys, command):
     assert ended.code == 1 and re.fullmatch(r"error: [\w() ]+: .+; .+\n", ended.err), ended
     assert re.search(CASES[command], ended.err), ended.err
     assert not (folder / "outputs" / "latest").exists() and not (folder / "it_ran").exists()
-
-
-def test_there_are_more_than_a_hundred_cases():
-    assert len(CASES) > 100

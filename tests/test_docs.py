@@ -10,10 +10,10 @@ from typing import Any, get_args, get_type_hints
 import pytest
 import yaml
 from omegaconf import OmegaConf
-from tiny import ROOT, hydra_config
+from tiny import ROOT
 
 from tempcons import commands
-from tempcons.base.settings.cli import CONF
+from tempcons.base.settings.cli import CONF, compose_overrides
 from tempcons.base.settings.components import Component
 from tempcons.base.settings.typed import settings_of
 from tempcons.consistency.settings import Recipe
@@ -137,7 +137,7 @@ def test_reference_lists_exactly_the_settings():
 
 
 def test_reference_has_the_defaults_of_conf():
-    config = hydra_config([])
+    config = compose_overrides([])
     for row in reference_rows("setting"):
         if row.get("default"):
             for name, default in zip(row["setting"], row["default"], strict=True):

@@ -18,6 +18,7 @@ import numpy as np
 import pytest
 from command_line import train
 from composed import parsed
+from shared_work import share_families
 from tiny_assets import random_weights
 from tiny_family import face_clip
 from torch.nn.functional import normalize
@@ -83,8 +84,15 @@ class Base:
 def base(tmp_path_factory) -> Iterator[Base]:
     folder = tmp_path_factory.mktemp("runs")
     face_clip(folder, FRAMES, sound_s=0.25)
-    with random_weights(folder / "weights"):
+    with random_weights(folder / "weights"), pytest.MonkeyPatch.context() as patches:
+        share_families(patches)
         yield Base(folder)
+
+
+@pytest.fixture(scope="module")
+def first(base) -> Path:
+    """The output of the default run, which fills the cache."""
+    return base.run("first")
 
 
 def read(folder: Path, name: str) -> Any:
@@ -131,7 +139,7 @@ def test_a_result_loads_without_the_cache(base, edit, request):
 
 
 def test_each_layer_of_a_stack_loads(base):
-    folder = base.run("stack", "edit=stack", "edit.stack=[older,surprised,freckles]")
+    folder = base.run("stack", "edit=stack", "edit.stack=[older,surprised,freckles]", "excerpt_frames=2")
     layers = {name: tempcons.load(folder, layer=name) for name in ("older", "surprised")}
     assert not layers["older"].codes[0].equal(layers["surprised"].codes[0])
     assert sorted(bool(result.metrics) for result in layers.values()) == [False, True]
@@ -158,7 +166,7 @@ def test_the_terminal_shows_a_line_for_each_stage_and_the_file_has_all(base, cap
 
 def test_half_precision_is_close_to_single_precision(base):
     single, half = (
-        read(base.run(p, "phase=both", "seed=5", f"trainer.precision={p}"), "metrics.json")
+        read(base.run(p, "phase=both", "seed=5", "clip.num_frames=2", f"trainer.precision={p}"), "metrics.json")
         for p in ("32-true", "bf16-mixed")
     )
     assert half != single and half["phase2"]["sharpness_abs"] == pytest.approx(
@@ -178,7 +186,7 @@ def test_identity_is_measured_if_asked_for(base, monkeypatch):
 
 
 def test_a_draft_is_a_whole_video_and_its_codes_are_reused(base):
-    settings = "phase=full", "edit=smile", "seed=3"
+    settings = "phase=full", "edit=smile", "seed=3", "excerpt_frames=2"
     draft = base.run("draft", *settings, "draft=true")
     assert count_frames_and_audio(draft / "full.mp4") == (FRAMES, 1)
     full = base.run("after_the_draft", *settings)
@@ -186,11 +194,8 @@ def test_a_draft_is_a_whole_video_and_its_codes_are_reused(base):
     assert reused["codes"] and not reused["invert"]
 
 
-def test_a_second_run_is_cached_and_gives_the_same_metrics(base):
-    first, second = (
-        base.run("first"),
-        base.run("second", "trainer.workers=1", "output.root=" + str(base.folder)),
-    )
+def test_a_second_run_is_cached_and_gives_the_same_metrics(base, first):
+    second = base.run("second", "trainer.workers=1", f"output.root={base.folder}")
     assert all(step["reused"] for step in read(second, "manifest.json")["steps"])
     assert read(first, "metrics.json") == read(second, "metrics.json")
 
@@ -205,8 +210,7 @@ def flip_bit(path: Path) -> None:
     path.write_bytes(content)
 
 
-def test_damaged_cache_files_are_detected_and_recomputed(base):
-    first = base.run("whole", "phase=full")
+def test_damaged_cache_files_are_detected_and_recomputed(base, first):
     steps = [Path(step["path"]) for step in read(first, "manifest.json")["steps"]]
     corruptions = (truncate, flip_bit, Path.unlink)
     for index, folder in enumerate(steps):
@@ -244,8 +248,8 @@ def test_damaged_cache_files_are_detected_and_recomputed(base):
         ("stitch.feather=0.2", "stitch"),
     ],
 )
+@pytest.mark.usefixtures("first")
 def test_a_setting_invalidates_the_first_stage_that_reads_it(base, setting, step):
-    base.run("first", "phase=full")
     with pytest.raises(NotCachedError, match=f"^{step}$") if step else nullcontext():
         base.run("dry", "phase=full", setting, "dry_run=true")
     assert not list((base.folder / "outputs" / "dry").iterdir())

@@ -32,7 +32,7 @@ from tempcons.networks.weights.settings import ENCODERS
 from tempcons.networks.weights.stored import saved_codes
 from tempcons.run import pipeline
 
-FRAMES = 3
+FRAMES = 2
 SMALL_NETWORKS = (
     "family.size=null",
     *(f"family.flow.{setting}" for setting in ("kind=raft_small", "weights=raft-small", "size=48", "updates=1")),

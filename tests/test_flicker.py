@@ -26,6 +26,7 @@ RECIPES = {  # shortened; the paper's makes up for its few steps with longer one
     "tempcons": ("phase1.steps=4", "phase2.steps=20"),
     "paper": ("phase1.epochs=1", "phase2.epochs=2", "phase2.lr=2.5e-3", "+inversion.jitter=1.0"),
 }
+NO_WARP = "residual_motion=false"  # for scores of phase 2, which the motion step follows
 FACE = np.s_[80:220, 70:186]  # of the aligned crop at 256 px
 NOISE_SIGMA = 1.0  # px; finer errors come from the codec and from interpolation
 MAX_E_WARP, MIN_SHARPNESS, MIN_MOTION = 0.9, 0.75, 0.75  # fractions of the direct edit's
@@ -67,9 +68,10 @@ def run(tmp_path_factory) -> Iterator[Callable[..., Scores]]:
         direct, final = (score(read_all(result.folder / f"{name}.mp4")) for name in ("direct", last))
         return Scores(*np.divide(final, direct).tolist())
 
-    with pytest.MonkeyPatch.context() as patch:  # two parts of the report, which the scores don't read
+    with pytest.MonkeyPatch.context() as patch:  # parts of the report, which the scores don't read
         patch.setattr("tempcons.consistency.mask_images.SAVED_PAIRS", 1)
         patch.setattr("tempcons.run.metrics.drift.SAMPLES", 1)
+        patch.setattr("tempcons.run.stages.evaluation.with_kept_motion", lambda metrics, *_: metrics)
         yield relative_scores
 
 
@@ -81,11 +83,11 @@ def test_the_phases_lower_flicker_and_keep_sharpness_and_motion(run, recipe):
 
 def test_phase_2_alone_lowers_flicker(run):
     """In the default recipe, phase 1 removes most of the codes' errors, which would hide a fault in phase 2."""
-    scores = run("tempcons", "phase=generator")
+    scores = run("tempcons", "phase=generator", NO_WARP)
     assert scores.e_warp < MAX_E_WARP and scores.sharpness > MIN_SHARPNESS and scores.motion > MIN_MOTION
 
 
 def test_phases_that_learn_nothing_lower_no_flicker(run):
     rates = "phase1.lr=1e-12", "phase2.lr=1e-12", "phase2.kernel_lr=1e-12"
-    scores = run("tempcons", *rates, "mapper_init=zero", "phase1.steps=2", "phase2.steps=4")
+    scores = run("tempcons", *rates, "mapper_init=zero", "phase1.steps=2", "phase2.steps=4", NO_WARP)
     assert scores.e_warp == pytest.approx(1, abs=0.05)

@@ -32,7 +32,7 @@ RUN = "clip.path=talk.mp4 align.landmarks_path=points.npy inversion=encoder phas
             id="steady",
         ),
         pytest.param(
-            f"{RUN} edit=nada_sketch logger=csv",
+            f"{RUN} edit=nada_sketch logger=csv flow=dis metrics.every_epochs=0",
             {
                 "tempcons.consistency.driver.fit": ["train.log"],
                 "tempcons.run.report.report.render_run": ["full.mp4", "train.log"],
@@ -46,7 +46,7 @@ def test_a_disk_that_fills_up_gives_one_error(tmp_path, command, finished):
     (tmp_path / "disk").mkdir()
     if not shutil.which("unshare") or subprocess.run([*ON_SMALL_DISK, "true"], cwd=tmp_path).returncode:
         pytest.skip("needs Linux's user namespaces, to mount a small disk")
-    face_clip(tmp_path)
+    face_clip(tmp_path, 3)
     program = [sys.executable, ROOT / "tests" / "helpers" / "filling_disk.py", tmp_path, ",".join(finished)]
     ended = subprocess.run([*ON_SMALL_DISK, *program, *command.split()], cwd=tmp_path, capture_output=True, text=True)
     assert ended.returncode == 0, ended.stderr

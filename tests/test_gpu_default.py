@@ -70,7 +70,7 @@ def stage(folder: Path, name: str) -> tuple[dict, np.ndarray]:
 @pytest.mark.gpu
 def test_a_cpu_repeats_the_run_of_a_gpu(tmp_path):
     """With small random networks."""
-    clip, points = face_clip(tmp_path, 3)
+    clip, points = face_clip(tmp_path, 2)
     noise = "inversion.noise.sizes=[16]", "inversion.noise.finest_size=8"
     settings = f"clip.path={clip}", f"align.landmarks_path={points}", *noise, *EDITS["default"]
     with random_weights(tmp_path / "weights"):

@@ -23,9 +23,11 @@ TINY = {
 }
 # The notebooks run on small random networks, and start their sweeps in their own process, which saves the imports.
 RANDOM_WEIGHTS = f"""
-import contextlib, os, pathlib, subprocess, sys, unittest.mock
+import contextlib, gc, os, pathlib, subprocess, sys, unittest.mock
 sys.path.append({str(Path(__file__).with_name("helpers"))!r})
+import pytest
 from command_line import exit_code, own_logging
+from shared_work import share_work
 from tiny_assets import random_weights
 from tempcons.commands import train
 
@@ -36,8 +38,11 @@ def run_here(command, run=subprocess.run, **options):
         return subprocess.CompletedProcess(command, exit_code(train.main, command[3:]), "", "")
 
 weights = contextlib.ExitStack()
+share_work(weights.enter_context(pytest.MonkeyPatch.context()))
 weights.enter_context(unittest.mock.patch("subprocess.run", run_here))
+weights.enter_context(unittest.mock.patch("tempcons.run.sweep.page.plot_url", lambda *_: ""))  # no notebook shows these
 weights.enter_context(random_weights(pathlib.Path(os.environ["TEMPCONS_OUTPUTS"], "weights", "NAME")))
+gc.freeze()  # or each collection would visit all modules
 """
 PLOTS = {"01_first_edit": "image/png", "02_read_a_sweep": "image/svg+xml", "03_your_own_generator": "image/png"}
 PLOTS["04_editability"] = "image/jpeg"

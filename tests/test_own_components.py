@@ -2,14 +2,13 @@
 
 import json
 import struct
-import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
 import command_line
 import pandas as pd
 import pytest
+from joblib.externals.loky import get_reusable_executor
 from lab import own_folder
 from tensorboardX.proto.event_pb2 import Event
 
@@ -73,10 +72,12 @@ def test_they_reach_other_processes(folder, train):
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("without_plots")
+@pytest.mark.filterwarnings(r"ignore:\s*'hydra/launcher/")  # as run/sweep/names.py does
 def test_a_sweep_runs_again_what_a_changed_loss_affects(folder, train):
     sweep = f"-m {OWN} {QUICK} logger=csv losses.l1.weight=1,100 sweep.name=l1 metrics.every_epochs=0 trainer=cpu"
-    command = [sys.executable, command_line.PROGRAM, *sweep.split(), "hydra/launcher=joblib"]
-    subprocess.run(command, cwd=folder, check=True, capture_output=True)
+    train(folder, f"{sweep} hydra/launcher=joblib")
+    get_reusable_executor(reuse=True).shutdown()  # joblib would keep its processes for minutes
     logs = [path.read_text(encoding="utf-8") for path in folder.glob("outputs/sweeps/l1/*/train.log")]
     assert sorted(log.count("phase1: done") for log in logs) == [0, 1]
     path = folder / "lab" / "warped_l1.py"

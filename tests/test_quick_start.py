@@ -17,9 +17,12 @@ WRONG = (
 )
 PROGRAM = """
 import sys
-sys.path.insert(0, sys.argv[1])
+sys.path[:0] = sys.argv[1], f"{sys.argv[1]}/tests/helpers"
+import pytest
+from shared_settings import share_composition
 from tempcons.__main__ import main
 
+share_composition(pytest.MonkeyPatch())
 for command in sys.argv[2:]:
     sys.argv[1:], code = command.split(), 0
     try:

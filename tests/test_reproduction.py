@@ -6,7 +6,6 @@ import re
 import shlex
 from collections.abc import Iterator
 from contextlib import chdir
-from functools import cache
 from pathlib import Path
 
 import numpy as np
@@ -14,25 +13,29 @@ import pandas as pd
 import pytest
 from command_line import Ended, train
 from pretend_gpu import a_gpu
+from shared_work import share_families
 from tiny import ROOT
 from tiny_assets import random_weights
 from tiny_family import face_frames
 from tiny_official import write_weights
 from videos import encode
 
-from tempcons.networks import family
 from tempcons.networks.weights import registry
 from tempcons.run.sweep.tables import PAPER
 
-pytestmark = [pytest.mark.slow, pytest.mark.gpu]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_plots")]
 
 PAGE = (ROOT / "docs" / "gpus.md").read_text(encoding="utf-8")
 # Only sizes and lengths differ from the real run. The loggers and the data loaders' workers have tests of their own.
 SMALL = """
     align.landmarks_path=${clip.path}.npy family.flow.size=32 family.flow.updates=1 phase1.epochs=1 phase2.epochs=1
-    ++budget.inversion.pivotal_steps=16 logger.wandb=disabled trainer.workers=0
+    ++budget.inversion.pivotal_steps=16 logger.wandb=disabled trainer.workers=0 trainer.precision=32-true
 """.split()  # noqa: SIM905
-CLIPS, SMALL_DVP = "clip.path=a.mp4,b.mp4", ["baselines.dvp.epochs=1", "baselines.dvp.width=2"]
+SMALL_DVP = ["baselines.dvp.epochs=1", "baselines.dvp.width=2"]
+CLIPS = {"1": "b.mp4", "2": "a.mp4,b.mp4", "3": "b.mp4"}  # one table shows the standard error over clips
+# The simulated GPU and RAFT are slow, so only one job of each kind has them. It must reuse no CPU's stage.
+ON_CPU = ["trainer=cpu", "flow=dis"]
+ON_GPU = ["clip.path=b.mp4", "output.cache=gpu_cache"]
 
 
 @pytest.fixture(scope="module")
@@ -44,8 +47,7 @@ def folder(tmp_path_factory) -> Iterator[Path]:
         np.save(folder / f"{name}.npy", points[shown])
     with random_weights(folder / "weights") as downloads, pytest.MonkeyPatch.context() as patch, chdir(folder):
         write_weights(downloads)
-        patch.setattr(family, "load_encoder", cache(family.load_encoder))  # it has its full depth, and loads slowly
-        patch.setattr("tempcons.run.sweep.page.plot_url", lambda *_: "")
+        share_families(patch)
         yield folder
 
 
@@ -55,19 +57,21 @@ def printed(pattern: str) -> list[str]:
     return shlex.split(arguments)
 
 
+def sweep_of_table(number: str) -> list[str]:
+    baseline = [] if number == "3" else SMALL_DVP
+    return [*printed(f"-m .*table{number},ravdess"), *SMALL, *baseline]
+
+
 def run(arguments: list[str], folder: Path, capsys) -> Ended:
-    with a_gpu():
-        ended = train(arguments, capsys, folder)
+    ended = train(arguments, capsys, folder)
     assert ended.code == 0, ended.out + ended.err
     return ended
 
 
 def test_the_three_tables(folder, capsys):
     sweeps = {
-        number: run(
-            [*printed(f"-m .*table{number},ravdess"), CLIPS, *SMALL, *(SMALL_DVP * (number != "3"))], folder, capsys
-        )
-        for number in "123"
+        number: run([*sweep_of_table(number), *ON_CPU, f"clip.path={clips}"], folder, capsys)
+        for number, clips in CLIPS.items()
     }
     reason = "left out 2 jobs: styleclip-beard has no public weights"
     assert reason in sweeps["2"].err and "8 done, 2 skipped" in sweeps["2"].err
@@ -87,21 +91,35 @@ def test_the_three_tables(folder, capsys):
         assert sorted(zip(table.iloc[:, 0], table.method, strict=True)) == sorted(
             zip(paper.row, paper.method, strict=True)
         )
-        assert np.isfinite(table[["e_warp", "e_warp_2", "e_warp_sem", "lpips"]].astype(float)).all(axis=None)
+        assert np.isfinite(table[["e_warp", "e_warp_2", "lpips"]].astype(float)).all(axis=None)
+        if number == "2":
+            assert np.isfinite(table.e_warp_sem.astype(float)).all()
 
     curves = [pd.read_csv(path) for path in folder.glob("outputs/sweeps/ravdess/*/curves.csv")]
-    assert sum(curve["val/e_warp"].notna().any() for curve in curves if "val/e_warp" in curve) == 10 + 8 + 12
+    assert sum(curve["val/e_warp"].notna().any() for curve in curves if "val/e_warp" in curve) == 5 + 8 + 6
 
 
+@pytest.mark.gpu
+@pytest.mark.parametrize(("number", "job"), [("1", "edit=nada_elf"), ("3", "edit=surprised phase=generator")])
+def test_a_job_of_each_kind_runs_on_a_gpu(folder, capsys, number, job):
+    """The next test has that of Table 2."""
+    with a_gpu():
+        ended = run([*sweep_of_table(number), *job.split(), *ON_GPU, f"sweep.name=gpu{number}"], folder, capsys)
+    assert "device: cuda" in ended.out
+    assert "1 done" in ended.err
+
+
+@pytest.mark.gpu
 def test_a_users_beard_mapper_and_the_literal_recipe_complete_a_row(folder, capsys):
     beard = registry.entry("styleclip-beard").path
-    arguments = "edit=beard clip.path=a.mp4 recipe=paper_literal phase=full stitch.tuning.steps=1 sweep.name=beard"
-    arguments = [*printed("-m .*table2,ravdess"), *arguments.split(), *SMALL, *SMALL_DVP]
+    arguments = "edit=beard recipe=paper_literal phase=full stitch.tuning.steps=1 sweep.name=beard"
+    arguments = [*sweep_of_table("2"), *arguments.split(), *ON_GPU]
     with a_gpu():
         assert train(arguments, capsys, folder).code == 1, "a sweep that skips all of its jobs has failed"
     run(["weights", "fetch", f"styleclip-beard={registry.entry('styleclip-angry').path}"], folder, capsys)
     try:
-        run(arguments, folder, capsys)
+        with a_gpu():
+            run(arguments, folder, capsys)
     finally:
         beard.unlink()
     assert re.search(

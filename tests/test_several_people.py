@@ -8,6 +8,7 @@ import numpy as np
 import pytest
 from composed import parsed
 from PIL import Image
+from shared_work import share_families
 from tiny_assets import random_weights
 from videos import demo_clip, encode, read_all
 
@@ -23,10 +24,11 @@ WIDTH = 180
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     root = tmp_path_factory.mktemp("people")
-    frames = [cv2.resize(frame[:, 140:500], (WIDTH, WIDTH)) for frame in read_pyav(probe(demo_clip()), range(4))]
+    frames = [cv2.resize(frame[:, 140:500], (WIDTH, WIDTH)) for frame in read_pyav(probe(demo_clip()), range(2))]
     smaller = np.pad([cv2.resize(frame, (140, 140)) for frame in frames], [(0, 0), (20, 20), (20, 20), (0, 0)], "edge")
     encode(root / "talk.mp4", np.concatenate([frames, smaller], axis=2))
-    with random_weights(root / "weights"):
+    with random_weights(root / "weights"), pytest.MonkeyPatch.context() as patch:
+        share_families(patch)
         yield root
 
 

@@ -22,6 +22,7 @@ def commands(program: str) -> list[list[str]]:
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("without_plots")
 def test_the_commands_run_and_print_what_is_shown(tmp_path, capsys, monkeypatch):
     runs, actions, [[logs]] = commands("python train.py"), commands("tempcons sweep"), commands("wandb sync")
     assert len(runs) == 3 and len(actions) == 3

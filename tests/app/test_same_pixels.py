@@ -50,9 +50,7 @@ def test_all_ways_to_apply_a_filter_give_the_same_pixels(tmp_path, monkeypatch):
     )
     demo = read_all(demo_clip())[:, :, 160:480]
     short = write_video(tmp_path / "short.mp4", demo[: COMPARED + LAG], VideoSettings(30, lossless=True))
-    long = write_video(
-        tmp_path / "long.mp4", np.concatenate([demo, demo[::-1], demo[:2]]), VideoSettings(30, lossless=True)
-    )
+    long = write_video(tmp_path / "long.mp4", demo[: 3 * (COMPARED + LAG)], VideoSettings(30, lossless=True))
 
     [applied] = tempcons.apply(filters.split("+"), short, LOSSLESS, f"output.root={tmp_path}")
     videos = dict(zip(("preview", "export"), asyncio.run(preview_and_export(short, filters, tmp_path)), strict=True))

@@ -10,7 +10,7 @@ import pytest
 from command_line import ROOT, train
 from sweep_app import write_results
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_plots")]
 
 PICKLES = "+hydra.callbacks.pickles._target_=hydra.experimental.callbacks.PickleJobInfoCallback"
 # A command, and a text that it prints. The stand-in prints the seed of each job.
@@ -55,7 +55,6 @@ def run(tmp_path, capsys, monkeypatch):
         return write_results(folder, config.recipe.lambda_r, config.recipe.alpha)
 
     monkeypatch.setattr("tempcons.run.pipeline.run_pipeline", pipeline)
-    monkeypatch.setattr("tempcons.run.sweep.page.plot_url", lambda *_: "")
     monkeypatch.setenv("COMP_LINE", "tempcons edit=nada_sk")
     (tmp_path / "own" / "experiment").mkdir(parents=True)
     (tmp_path / "own" / "experiment" / "mine.yaml").write_text("seed: 8", encoding="utf-8")

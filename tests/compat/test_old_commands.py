@@ -1,18 +1,22 @@
-"""Each ``python -m tempcons.NAME`` of earlier releases does its job, in a process of its own."""
+"""Each ``python -m tempcons.NAME`` of earlier releases starts in a process of its own, and does its job."""
 
 import json
 import os
+import runpy
 import subprocess
 import sys
 from urllib.request import HTTPCookieProcessor, ProxyHandler, build_opener
 
 import pytest
+from command_line import exit_code, own_logging
 from sweeps import write_sweep
 from tiny import ROOT
 from videos import moving_square
 
 from tempcons.base.frames import Frames
 from tempcons.video.write import VideoSettings, write_video
+
+pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning")
 
 
 @pytest.fixture(autouse=True)
@@ -29,6 +33,27 @@ def python_m(command: str) -> str:
 
 
 @pytest.fixture
+def run_here(monkeypatch, capsys):
+    """Like :func:`python_m` in this process, which saves the imports."""
+
+    def run(command: str) -> str:
+        module, *arguments = command.split()
+        monkeypatch.setattr(sys, "argv", [module, *arguments])
+        monkeypatch.delitem(sys.modules, module, raising=False)
+        with own_logging():
+            assert exit_code(lambda _: runpy.run_module(module, run_name="__main__"), []) == 0
+        return capsys.readouterr().out
+
+    return run
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("module", "word"), [("metrics", "--reference"), ("doctor", "SETTING")])
+def test_a_slow_command_starts(module, word):
+    assert word in python_m(f"tempcons.{module} --help")
+
+
+@pytest.fixture
 def sweep(tmp_path):
     return write_sweep(tmp_path / "grid")
 
@@ -40,16 +65,17 @@ def test_sweep_table(sweep):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("command", "expected"), [("status", "no such file"), ("paper", "smile")])
-def test_sweep_commands_that_print(sweep, command, expected):
-    assert expected in python_m(f"tempcons.sweep {command} grid")
+def test_sweep_commands_that_print(sweep, run_here, command, expected):
+    assert expected in run_here(f"tempcons.sweep {command} grid")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "file", "content"), [("report", "report.html", b"job3"), ("plot", "grid.png", b"PNG")]
 )
-def test_sweep_commands_that_write(sweep, command, file, content):
-    python_m(f"tempcons.sweep {command} grid")
+@pytest.mark.usefixtures("without_plots")
+def test_sweep_commands_that_write(sweep, run_here, command, file, content):
+    run_here(f"tempcons.sweep {command} grid")
     assert content in (sweep / file).read_bytes()
 
 
@@ -60,15 +86,15 @@ def test_weights(module):
 
 
 @pytest.mark.slow
-def test_metrics(tmp_path):
+def test_metrics(tmp_path, run_here):
     write_video(tmp_path / "a.mp4", Frames(moving_square(4)), VideoSettings(fps=25))
-    assert "a.mp4" in python_m("tempcons.metrics a.mp4 --out measured")
+    assert "a.mp4" in run_here("tempcons.metrics a.mp4 --out measured")
     assert json.loads((tmp_path / "measured" / "metrics.json").read_text(encoding="utf-8"))
 
 
 @pytest.mark.slow
-def test_doctor():
-    assert "all stages work" in python_m("tempcons.doctor trainer=cpu inversion=encoder phase=direct")
+def test_doctor(run_here):
+    assert "all stages work" in run_here("tempcons.doctor trainer=cpu inversion=encoder phase=direct")
 
 
 @pytest.mark.slow

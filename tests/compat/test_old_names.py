@@ -92,7 +92,8 @@ def test_pivotal_tuning_of_the_default_family_is_its_own_method_now(capsys):
 
 @pytest.mark.skipif(not STORED.exists(), reason="no stored sweep")
 @pytest.mark.parametrize("command", ["status", "table --csv", "summary", "paper --table 2", "pareto", "report"])
-def test_a_stored_sweep_opens(command, tmp_path, capsys):
+def test_a_stored_sweep_opens(command, tmp_path, capsys, monkeypatch):
+    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)  # it takes seconds
     folder = shutil.copytree(STORED, tmp_path / "sweep")
     name, *options = command.split()
     main([name, str(folder), *options])

@@ -19,7 +19,7 @@ from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.consistency.latent_phase import LatentMLPPhase
 from tempcons.run.arguments import expand_arguments
 
-pytestmark = [pytest.mark.slow, pytest.mark.settings, pytest.mark.filterwarnings("ignore::DeprecationWarning")]
+pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::DeprecationWarning")]
 
 MODULES = """
     api app baselines.methods cache errors family frames pipeline report results threads video warp weights_command

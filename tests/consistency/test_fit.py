@@ -34,6 +34,12 @@ def run_phase(phase: str, root: Path, trainer: TrainerConfig = CPU, domain: Doma
     return phases.refine_codes() if phase == "phase1" else phases.tune_generator(phases.video.codes)
 
 
+@pytest.fixture(scope="module")
+def finished(tmp_path_factory) -> Path:
+    """The root of the fits that others are compared with. Its cache trains each of them once."""
+    return tmp_path_factory.mktemp("finished")
+
+
 def trained_state(result: Rendering) -> dict[str, Tensor]:
     """Return the codes, which phase 1 changes, and the weights, which phase 2 changes."""
     return {"codes": result.codes, **result.generator.state_dict()}
@@ -48,7 +54,7 @@ def check_equal(first: Rendering, second: Rendering) -> None:
 
 
 @pytest.mark.parametrize(("phase", "error"), [("phase1", RuntimeError), ("phase2", KeyboardInterrupt)])
-def test_interrupted_phase_resumes_to_the_same_result(tmp_path, monkeypatch, phase, error):
+def test_interrupted_phase_resumes_to_the_same_result(tmp_path, finished, monkeypatch, phase, error):
     """A failure after an epoch, such as in a callback, doesn't lose the epoch."""
     epochs, measure = [], CurveRecord.on_train_epoch_end
 
@@ -65,7 +71,7 @@ def test_interrupted_phase_resumes_to_the_same_result(tmp_path, monkeypatch, pha
         torch.rand(3)  # another process has other random numbers
         resumed = run_phase(phase, tmp_path / "stopped")
     assert epochs == [0, 1, 2] and logged(resumed, "epoch") == [0, 2]
-    check_equal(resumed, unbroken := run_phase(phase, tmp_path / "unbroken"))
+    check_equal(resumed, unbroken := run_phase(phase, finished))
     curves = [[point.get("train/loss") for point in load_curve(result.folder)] for result in (resumed, unbroken)]
     assert curves[0] == curves[1] and len(curves[0]) == logged(unbroken, "step")[-1] + 1
     assert not list(tmp_path.rglob("*.ckpt"))
@@ -76,11 +82,13 @@ def test_interrupted_phase_resumes_to_the_same_result(tmp_path, monkeypatch, pha
     [("phase2", 1, 4, 0), ("phase2", 1, 6, 0), ("phase2", 2, 12, 1), ("phase1", 3, 14, 1)],
 )
 @pytest.mark.slow
-def test_a_phase_resumes_within_an_epoch_to_the_same_result(tmp_path, monkeypatch, phase, epochs, step, workers):
+def test_a_phase_resumes_within_an_epoch_to_the_same_result(
+    tmp_path, finished, monkeypatch, phase, epochs, step, workers
+):
     """An epoch has 12 steps."""
     monkeypatch.setattr("tempcons.networks.training.callbacks.SAVE_EVERY_S", 0)
     changes = {"pairs": "both", phase: PhaseSettings(1e-3, epochs, "cosine", kernel_lr=1e-2)}
-    unbroken, steps = run_phase(phase, tmp_path / "unbroken", **changes), []
+    unbroken, steps = run_phase(phase, finished, **changes), []
 
     def stop_once(self, trainer, *_):
         steps.append(trainer.global_step)
@@ -99,7 +107,8 @@ def test_a_phase_resumes_within_an_epoch_to_the_same_result(tmp_path, monkeypatc
 
 @PHASES
 @pytest.mark.slow
-def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, monkeypatch, phase):
+def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, finished, monkeypatch, phase):
+    unbroken = run_phase(phase, finished)
     epochs = []
     monkeypatch.setattr(
         CurveRecord, "on_train_epoch_end", lambda self, trainer, _: epochs.append(trainer.current_epoch)
@@ -110,7 +119,7 @@ def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, monke
             run_phase(phase, tmp_path / "stopped")
     resumed = run_phase(phase, tmp_path / "stopped")
     assert epochs == logged(resumed, "epoch") == [0, 1, 2]
-    check_equal(resumed, run_phase(phase, tmp_path / "unbroken"))
+    check_equal(resumed, unbroken)
 
 
 @PHASES
@@ -177,9 +186,9 @@ def test_diverging_fit_raises(tmp_path):
 
 
 @pytest.mark.slow
-def test_checkpointing_changes_no_result(tmp_path):
-    results = (run_phase("phase2", tmp_path / str(on), replace(CPU, checkpointing=on)) for on in (False, True))
-    torch.testing.assert_close(*map(trained_state, results))
+def test_checkpointing_changes_no_result(tmp_path, finished):
+    result = run_phase("phase2", tmp_path, replace(CPU, checkpointing=True))
+    torch.testing.assert_close(trained_state(result), trained_state(run_phase("phase2", finished)))
 
 
 def test_checkpointing_saves_memory():

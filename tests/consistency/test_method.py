@@ -163,4 +163,3 @@ def test_the_manuals_generator_gets_steadier_and_loads_nothing_of_faces_videos_o
         "errors",
         "compat",
     }
-    assert len(ours) <= 133

@@ -205,10 +205,10 @@ def test_the_trainers_arguments_can_choose_when_to_validate(tmp_path):
     ("phase", "devices"),
     [("latent_phase", 1), ("generator_phase", 1), pytest.param("generator_phase", 2, marks=pytest.mark.slow)],
 )
-def test_a_users_trainer_validates_before_and_after_a_fit(tmp_path, phase, devices):
+def test_a_users_trainer_validates_before_and_after_a_fit(tmp_path, phase, devices, fork_server):
     phases = phases_of(tiny_edited(), replace(RECIPE, mapper_init="zero"), tmp_path)
     module, quiet = getattr(phases, phase)(), {"logger": False, "enable_checkpointing": False}
-    strategy = "auto" if devices == 1 else "ddp_spawn"
+    strategy = "auto" if devices == 1 else pl.strategies.DDPStrategy(start_method=fork_server)
     trainer = pl.Trainer(accelerator="cpu", devices=devices, strategy=strategy, max_steps=3, **quiet)
     [before] = trainer.validate(module, phases.pairs())
     assert before["val/e_warp"] == pytest.approx(phases.measurements.direct.summary["e_warp"], rel=1e-3)

@@ -3,6 +3,7 @@
 import pytest
 import torch
 from composed import parsed
+from torchvision.models.optical_flow import raft_small
 
 from experiments.paper.memory import calculate, without_numbers
 from tempcons.networks.weights.settings import SIZES
@@ -24,8 +25,9 @@ def test_tensors_count_once_and_until_they_are_gone():
 
 
 def test_checkpointing_keeps_less(monkeypatch):
-    monkeypatch.setitem(SIZES, "stylegan2-ada-ffhq", (128,))
-    small = ("family=ffhq", "edit=angry", "recipe=tempcons", "family.size=128", "family.flow={size: 128, updates: 1}")
+    monkeypatch.setitem(SIZES, "stylegan2-ada-ffhq", (32,))
+    monkeypatch.setattr("experiments.paper.memory.raft_large", raft_small)
+    small = ("family=ffhq", "edit=angry", "recipe=tempcons", "family.size=32", "family.flow={size: 32, updates: 1}")
     usual = calculate(parsed(*small))
     less = calculate(parsed(*small, "trainer.checkpointing=true"))
     assert less["phase 2"] < usual["phase 2"]

@@ -14,7 +14,9 @@ from pathlib import Path
 from pkgutil import resolve_name
 from unittest.mock import patch
 
+import pytest
 from command_line import exit_code, own_logging
+from shared_settings import share_composition
 
 from tempcons.__main__ import main
 
@@ -48,6 +50,7 @@ def run_on_filling_disk(disk: Path, target: str, arguments: list[str]) -> dict:
 if __name__ == "__main__":
     folder, targets, *arguments = sys.argv[1:]
     os.chdir(folder)
+    share_composition(pytest.MonkeyPatch())
     # The weights import PyTorch, which takes longer than all runs of steady.
     weights = nullcontext if arguments[0] == "steady" else resolve_name("tiny_assets.random_weights")
     with weights(Path(folder, "weights")):

@@ -68,7 +68,7 @@ def filled(network: Network, rule: Mapping[str, Any]) -> Network:
     state = fill_by_rule(network.state_dict(), rule)
     if "sha256" in rule:
         assert state_sha256(state) == rule["sha256"]
-    network.load_state_dict(state)
+    network.load_state_dict(state, assign=True)
     return network.eval()
 
 
@@ -76,7 +76,7 @@ def state_sha256(state: Mapping[str, Tensor]) -> str:
     digest = hashlib.sha256()
     for key in sorted(state):
         digest.update(key.encode("utf-8"))
-        digest.update(state[key].contiguous().numpy().tobytes())
+        digest.update(state[key].contiguous().numpy())
     return digest.hexdigest()
 
 

@@ -85,6 +85,10 @@ def to(tensor: Tensor, *args: Any, **options: Any) -> Tensor:
 class Operations(TorchDispatchMode):
     """Refuses tensors of both devices, and says where results are."""
 
+    @classmethod
+    def _should_skip_dynamo(cls) -> bool:
+        return False  # nothing is compiled here, and PyTorch's wrapper would slow down each operation
+
     def __torch_dispatch__(self, func: Any, types: Any, args: Any = (), kwargs: Any = None) -> Any:
         kwargs = kwargs or {}
         given = real_tensors((*args, *kwargs.values()))

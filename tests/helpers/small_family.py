@@ -6,7 +6,18 @@ from typing import Any
 import numpy as np
 import pytest
 import torch
-from tiny import CPU, FRAMES, SIZE, STYLE_DIM, ZeroFlow, sample_codes, tiny_codes, tiny_generator, tiny_lpips
+from tiny import (
+    CPU,
+    FRAMES,
+    SIZE,
+    STYLE_DIM,
+    ZeroFlow,
+    narrow_lpips,
+    random_alexnet,
+    sample_codes,
+    tiny_codes,
+    tiny_generator,
+)
 from torch import Tensor, nn
 
 from tempcons.base.cache import Cache
@@ -37,7 +48,7 @@ def small_family(name: str = "mobile") -> Family:
         sample_codes=sample_codes,
         mean_code=torch.zeros(generator.n_latent, STYLE_DIM),
         alpha_interp=1.0,
-        perceptual=tiny_lpips(),
+        perceptual=narrow_lpips(random_alexnet()),
         flow=ZeroFlow(),
         flow_size=SIZE,
         measuring_flow=ZeroFlow(),

@@ -6,7 +6,6 @@ wait to be killed when they run for the first time.
 
 import os
 import time
-from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -67,7 +66,10 @@ def train(config: DictConfig) -> Objectives | None:
 
 
 if __name__ == "__main__":
-    import_module("tempcons.run.sweep.page").plot_url = lambda *_: (
-        ""
-    )  # the plots take seconds, and have tests of their own
+    import pytest  # a launcher's workers may import this module, and need neither
+    from shared_settings import share_composition
+
+    patch = pytest.MonkeyPatch()
+    share_composition(patch)
+    patch.setattr("tempcons.run.sweep.page.plot_url", lambda *_: "")  # the plots are slow, and have tests of their own
     train()

@@ -61,6 +61,17 @@ def tiny_lpips() -> FeatureDistance:
     return FeatureDistance(random_alexnet())
 
 
+def narrow_lpips(alexnet: dict[str, Tensor], channels: int = 16) -> FeatureDistance:
+    """Keep a few channels of each layer. At its full width, LPIPS takes longer than all other tiny networks."""
+    lpips = FeatureDistance(alexnet)
+    for index, layer in enumerate(layer for layer in lpips.trunk if hasattr(layer, "weight")):
+        layer.weight.data = layer.weight[:channels, : channels if index else None].clone()
+        layer.bias.data = layer.bias[:channels].clone()
+    for scale in lpips.channel_scales:
+        scale.data = scale[:, :channels].clone()
+    return lpips
+
+
 def tiny_generator(seed: int = 0) -> Generator:
     """StyleGAN2 of 32 px, 8 code rows of 16 numbers."""
     with torch.random.fork_rng(devices=[]):
@@ -153,11 +164,3 @@ def gradient(value: Tensor) -> Tensor:
     """The gradient that a backward pass left, which must be there."""
     assert value.grad is not None
     return value.grad
-
-
-def hydra_config(overrides: list[str], config_name: str = "config") -> Any:
-    """The composed configuration, as ``train.py`` would see it."""
-    from hydra import compose, initialize_config_dir
-
-    with initialize_config_dir(str(ROOT / "conf"), version_base=None):
-        return compose(config_name, overrides=overrides)

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import torch
 from safetensors.torch import save_file
-from tiny import STYLE_DIM, random_alexnet, tiny_mobile
+from tiny import STYLE_DIM, narrow_lpips, random_alexnet, tiny_mobile
 from torch import nn
 
 from tempcons.base.settings.frame_filter import PENCIL
@@ -16,7 +16,6 @@ from tempcons.editing.styles.file import save_style
 from tempcons.faces.masks.choice import tracking_weights
 from tempcons.networks.face_encoder import FEATURES, FaceEncoder
 from tempcons.networks.head_parser import HeadParser
-from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.weights import arrays, assets, registry
 from tempcons.networks.weights.assets import save_asset
 from tempcons.networks.weights.load import LoadedGenerator
@@ -64,17 +63,6 @@ def load_tiny(path: Path, size: int) -> LoadedGenerator:
     return LoadedGenerator(saved_generator(path), torch.zeros(STYLE_DIM))
 
 
-def narrow_lpips(alexnet: dict[str, torch.Tensor], channels: int = 16) -> FeatureDistance:
-    """Keep a few channels of each layer. At its full width, LPIPS takes longer than all other tiny networks."""
-    lpips = FeatureDistance(alexnet)
-    for index, layer in enumerate(layer for layer in lpips.trunk if hasattr(layer, "weight")):
-        layer.weight.data = layer.weight[:channels, : channels if index else None].clone()
-        layer.bias.data = layer.bias[:channels].clone()
-    for scale in lpips.channel_scales:
-        scale.data = scale[:, :channels].clone()
-    return lpips
-
-
 @contextmanager
 def random_weights(folder: Path) -> Iterator[Path]:
     """Use a random generator, encoder and edits, and a narrow random LPIPS. Kept motion is measured at 32 px.
@@ -92,6 +80,8 @@ def random_weights(folder: Path) -> Iterator[Path]:
         patch.setattr("tempcons.networks.family.FeatureDistance", narrow_lpips)
         patch.setattr("tempcons.run.metrics.kept_motion.SIZE", 32)  # as small as the tiny generator's images
         patch.setattr("tempcons.base.cache.stages.release_freed_memory", lambda: None)  # there is little to return
+        patch.setattr("tempcons.faces.attributes.detect_attributes", lambda *_: [])  # as these weights would say
+        patch.setattr("tempcons.consistency.mask_images.SAVED_PAIRS", 1)
         trunk = registry.entry("alexnet").path
         trunk.parent.mkdir()
         for name, path in tracking.items():

@@ -55,8 +55,7 @@ def folder(tmp_path_factory) -> Iterator[Path]:
     texture = torch.nn.functional.interpolate(torch.randn(1, 3, 6, 8, generator=random), (96, 128), mode="bicubic")
     encode(folder / "source.mp4", to_frames(torch.cat([texture.roll(shift, 3) for shift in range(FRAMES)])))
     encode(folder / "square.mp4", read_all(folder / "source.mp4")[:, :, :96])
-    with own_folder(folder), random_weights(folder / "weights"), pytest.MonkeyPatch.context() as patch:
-        patch.setattr("tempcons.consistency.mask_images.SAVED_PAIRS", 1)
+    with own_folder(folder), random_weights(folder / "weights"):
         write(folder, FILES)
         yield folder
 

@@ -159,8 +159,8 @@ def measure_in_a_process(rank, store):
 
 
 @pytest.mark.slow
-def test_processes_average_over_all_their_pairs(tmp_path):
-    torch.multiprocessing.spawn(measure_in_a_process, (tmp_path / "store",), nprocs=2)
+def test_processes_average_over_all_their_pairs(tmp_path, fork_server):
+    torch.multiprocessing.start_processes(measure_in_a_process, (tmp_path / "store",), 2, start_method=fork_server)
     errors = [float((tmp_path / rank).read_bytes()) for rank in "01"]
     assert errors == pytest.approx([0.75 * 3 * LAI_ERROR] * 2, rel=0.04)
 

@@ -81,7 +81,7 @@ def site(tmp_path: Path) -> Iterator[Site]:
     served.files = {f"/{name}.pt": (tmp_path / f"{name}.pt").read_bytes() for name in ("good", "wrong")}
     served.files["/half.pt"] = served.files["/good.pt"][:-1000]
     served.files["/page.pt"] = PAGE
-    Thread(target=server.serve_forever, daemon=True).start()
+    Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True).start()
     yield served
     server.shutdown()
     server.server_close()

@@ -6,7 +6,7 @@ from tempcons.api import compose
 from tempcons.compositing.reference_frames import MAX_PER_SCENE
 from tempcons.run.planning.unused_settings import warn_of_unused_settings
 
-pytestmark = [pytest.mark.slow, pytest.mark.settings]
+pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize(

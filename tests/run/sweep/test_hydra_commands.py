@@ -17,7 +17,7 @@ from tempcons.run.arguments import expand_arguments
 from tempcons.run.config import Config
 from tempcons.run.sweep.names import setting_name, swept_settings
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_plots")]
 
 STORED = ROOT.parent / "shared" / "stored"
 
@@ -38,7 +38,6 @@ def run(tmp_path, capsys, monkeypatch) -> Callable[..., list[Config]]:
         return list(configs)
 
     monkeypatch.setattr("tempcons.run.pipeline.run_pipeline", pipeline)
-    monkeypatch.setattr("tempcons.run.sweep.page.plot_url", lambda *_: "")
     return command
 
 

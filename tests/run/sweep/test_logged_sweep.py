@@ -28,7 +28,7 @@ def quick(tmp_path_factory) -> Iterator[list[str]]:
         yield [
             *(f"clip.path={clip}", f"align.landmarks_path={points}", f"output.cache={folder}/cache", "edit=smile"),
             *("phase=both", "inversion=encoder", "trainer=cpu", "phase1.steps=4", "phase2.steps=6"),
-            *("phase1.epochs=2", "phase2.epochs=1"),
+            *("phase1.epochs=2", "phase2.epochs=1", "flow=dis"),
         ]
 
 

@@ -15,7 +15,7 @@ from wandb_files import read_run
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.run.sweep import job
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_plots")]
 
 
 @pytest.fixture(scope="module")

@@ -168,6 +168,7 @@ def test_pareto_front() -> None:
     assert pareto_front(jobs).e_warp.tolist() == [3, 2, 1]
 
 
+@pytest.mark.usefixtures("without_plots")
 def test_the_page_shows_every_job(folder: Path) -> None:
     html = write_sweep_page(folder).read_text(encoding="utf-8")
     assert html.count('<figure data-name="direct') == 1, "the same for all jobs"
@@ -177,6 +178,7 @@ def test_the_page_shows_every_job(folder: Path) -> None:
     assert " style=" not in html
 
 
+@pytest.mark.usefixtures("without_plots")
 def test_a_page_without_videos(folder: Path, tmp_path: Path) -> None:
     copy = Path(shutil.copytree(folder, tmp_path / "copy", ignore=shutil.ignore_patterns("*.mp4")))
     html = write_sweep_page(copy).read_text(encoding="utf-8")

@@ -14,7 +14,7 @@ SEARCH = "-m hydra.sweeper.n_trials=3 hydra.sweeper.n_jobs=1 alpha=interval(0.01
 
 
 @pytest.fixture
-def search(tmp_path, capsys, monkeypatch):
+def search(tmp_path, capsys, monkeypatch, without_plots):
     """Returns how a search ended, the alphas that it tried, and those that it printed as the best."""
     pytest.importorskip("hydra_plugins.hydra_optuna_sweeper", reason="the extra 'sweeps' isn't installed")
     tried = []
@@ -29,7 +29,6 @@ def search(tmp_path, capsys, monkeypatch):
         return ended, tried, list(map(float, best))
 
     monkeypatch.setattr("tempcons.run.pipeline.run_pipeline", pipeline)
-    monkeypatch.setattr("tempcons.run.sweep.page.plot_url", lambda *_: "")
     return run
 
 
