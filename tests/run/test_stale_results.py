@@ -1,24 +1,29 @@
-"""The cache never returns a stale result: after any change of a setting, it gives what an empty cache gives."""
+"""The cache never returns a stale result.
+
+A stage can be stale only if it reads a setting that its key lacks. So each change must reach the key of the first stage
+that reads it, and the stages that it leaves in the cache must give what an empty cache gives.
+"""
 
 import json
-import random
 import shutil
 import sys
 import threading
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
+from typing import NamedTuple
 
 import cv2
 import numpy as np
 import pytest
 from composed import parsed
+from shared_work import share_families
 from tiny_assets import random_weights
 from tiny_family import face_clip
 from videos import demo_clip, encode
 
 from tempcons.base.cache import Cache, code_hash
-from tempcons.networks.family import load_family
+from tempcons.errors import NotCachedError
 from tempcons.run import pipeline
 from tempcons.video.read import probe, read_pyav
 
@@ -28,52 +33,99 @@ TINY = """
 """
 JOINT = "inversion.codes.steps=2 inversion.noise.steps=1 inversion.noise.sizes=[16] inversion.noise.finest_size=8"
 INVERSION = f"phase=direct edit=smile residual_motion=0 {JOINT}"
-STYLE, IN_DOMAIN = "inversion=encoder edit=nada_sketch", "inversion=encoder edit=surprised"
-# Each run with the changes that are made to it, one at a time. To save time, a run ends soon after the stages that
-# these settings are for. What they change there reaches later stages in frames and codes, as other changes do.
-CHANGES = {
-    INVERSION: """
-        clip.path=other.mp4 clip.start=1 clip.end=2 clip.num_frames=2 clip.stride=2 clip.reader=pyav
-        inversion.pivot={_target_:tempcons.editing.inversion.methods.Projection,projection:{steps:1}}
-        inversion.codes.steps=3 inversion.codes.rough_ratio=0
-        inversion.codes.components=1 inversion.codes.moving_rows=2 inversion.codes.lr=0.2
-        inversion.codes.motion_lr=0.2 inversion.codes.lambda_typical=9 inversion.noise.steps=2
-        inversion.noise.sizes=[] inversion.noise.changes=1
-        inversion.noise.finest_ratio=3 inversion.noise.lr=0.2 inversion.noise.lambda_l2=0
-        inversion.noise.lambda_lpips=90 metrics.slice_row=0.2 family.second_flow={kind:dis} trainer.precision=bf16-mixed
-    """,
-    f"{INVERSION} inversion.noise.sizes=[]": "inversion.noise.finest_size=16",
-    f"{STYLE} phase=latent residual_motion=0": """
-        target_pixels=90 lambda_l1=90 mask_eps=false mask_parts=false phase1.warm_up=0
-        lambda_photo=900 lambda_eps=900 lambda_target=0 lambda_sharp=900 pairs=anchor fixed_anchor=true
-        rare_frames=false pairs_per_step=2 visibility=900 detach_masks=false family.flow.updates=2 flow=dis
-        alpha=0.5 lambda_rf=9 mapper=levels mapper_init=zero mapper_init=solved anchor=0 anchor_window=2
-        min_sharpness=1.5
-        typical_anchor=false phase1.lr=1 phase1.epochs=2 phase1.schedule=constant phase1.kernel_lr=0.1 phase1.steps=2
-        phase1.growth=0.5 phase1.patch=1 family.flow.size=31 family.measuring_flow.kind=farneback
-        metrics.every_epochs=1 metrics.gradients=true metrics.controls=true trainer.checkpointing=true
-        +trainer.gradient_clip_val=1e-9 budget=thorough domain=in
-    """,
-    f"{STYLE} phase=latent residual_motion=0 mapper_init=solved": "target_anchor=20 target_data=5 target_solver=steady",
-    f"{IN_DOMAIN} phase=both residual_motion=0": """
-        lambda_r=900 weight_decay=0.01 lambda_m=900 regularise_every=1 first_layer=1 last_layer=6 frozen_share=0.2
-        outside_power=3 thumbnails=false phase2.lr=0.01 phase2.epochs=2 phase2.schedule=constant phase2.kernel_lr=0.1
-        phase2.noise_lr=0.1 phase2.steps=1 phase2.growth=0.5 phase2.patch=0.5 recipe=released_code
-        r_factor=90 phase2.warm_up=1
-    """,
-    STYLE: """
-        residual_motion=false seed=1 edit=nada_elf edit.strength=0.5 edit.from=0.04s edit.to=0.06s
-        stitch.recolour=false align.landmarks_path=moved.npy align.smoothing_s=0.5 align.steady_s=0 render.label=true
-        render.lossless=true render.crf=30 draft=true phase=both
-    """,
-    f"{IN_DOMAIN} edit.from=0s": """
-        edit.fade=0 every_frame=true excerpt_frames=2 stitch.detail=false stitch.mode=poisson stitch.region=head
-        stitch.feather=0.3
-    """,
-    f"{STYLE} clip.path=face.mp4 align.landmarks_path=null draft=true": """
-        align.lookahead=0 align.turn=0 align.face=0 align.face_box=[40,20,130,150] align.scene_cuts=false
-        align.on_missing=interpolate
-    """,
+STYLE = "inversion=encoder edit=nada_sketch"
+IN_DOMAIN = "inversion=encoder edit=surprised"
+CALM = f"{STYLE} phase=latent residual_motion=0"
+SOLVED = f"{CALM} mapper_init=solved"
+BOTH = f"{IN_DOMAIN} phase=both residual_motion=0"
+PHASE2 = f"{IN_DOMAIN} phase=generator residual_motion=0"
+FADING = f"{IN_DOMAIN} edit.from=0s"
+TRACKED = f"{STYLE} clip.path=face.mp4 align.landmarks_path=null draft=true"
+WITH_GAP = f"{STYLE} align.landmarks_path=gap.npy align.on_missing=keep_original draft=true"
+
+
+class Group(NamedTuple):
+    """Changes of a run that reach the same stage. Their keys are checked one by one, and their results together."""
+
+    settings: str  # to save time, the run ends soon after that stage
+    reached: str  # the first stage whose key changes; or the file that changes, if no stage reads the settings
+    changes: str
+
+
+def separately(settings: str, reached: str, changes: str) -> list[Group]:
+    """For changes that exclude each other, or of which one could renew a later stage that another leaves stale."""
+    return [Group(settings, reached, change) for change in changes.split()]
+
+
+CODES = """
+    inversion.codes.steps=3 inversion.codes.rough_ratio=0 inversion.codes.components=1 inversion.codes.moving_rows=2
+    inversion.codes.lr=0.2 inversion.codes.motion_lr=0.2 inversion.codes.lambda_typical=9
+    inversion.pivot={_target_:tempcons.editing.inversion.methods.Projection,projection:{steps:1}}
+"""
+NOISE = """
+    inversion.noise.steps=2 inversion.noise.changes=1 inversion.noise.finest_ratio=3 inversion.noise.lr=0.2
+    inversion.noise.lambda_l2=0 inversion.noise.lambda_lpips=90
+"""
+OF_BOTH_PHASES = """
+    lambda_photo=900 lambda_eps=900 lambda_target=9 lambda_sharp=900 lambda_l1=90 mask_eps=false mask_parts=false
+    pairs=anchor rare_frames=false pairs_per_step=2 visibility=900 detach_masks=false family.flow.updates=2
+"""
+OF_PHASE1 = """
+    alpha=0.5 lambda_rf=9 target_pixels=90 fixed_anchor=true thumbnails=false phase1.lr=1 phase1.epochs=2
+    phase1.schedule=constant phase1.kernel_lr=0.1 phase1.steps=2 phase1.growth=0.5 phase1.patch=1 phase1.warm_up=0
+    phase1.divide_steps=true
+"""
+OF_PHASE2 = """
+    lambda_r=900 r_factor=90 weight_decay=0.01 lambda_m=900 outside_power=3 regularise_every=1 first_layer=1
+    last_layer=6 frozen_share=0.2 phase2.lr=0.01 phase2.epochs=2 phase2.schedule=constant phase2.kernel_lr=0.1
+    phase2.noise_lr=0.1 phase2.steps=1 phase2.growth=0.5 phase2.patch=0.5 phase2.warm_up=1 phase2.divide_steps=true
+"""
+OF_A_FIT = "min_sharpness=1.5 metrics.every_epochs=1 metrics.gradients=true +trainer.gradient_clip_val=1e-9"
+GROUPS = [
+    Group(INVERSION, "clip", "clip.end=2 clip.num_frames=2"),
+    Group(INVERSION, "clip", "clip.path=other.mp4 clip.reader=pyav"),
+    *separately(INVERSION, "clip", "clip.start=1 clip.stride=2"),
+    Group(TRACKED, "faces", "align.lookahead=0 align.face_box=[40,20,130,150] align.scene_cuts=false"),
+    Group(TRACKED, "faces", "align.face=0 align.turn=90"),
+    Group(WITH_GAP, "geometry", "align.on_missing=interpolate"),
+    Group(STYLE, "geometry", "align.landmarks_path=shaken.npy"),
+    Group(f"{INVERSION} align.landmarks_path=shaken.npy", "geometry", "align.smoothing_s=0.5"),
+    Group(STYLE, "align", "align.steady_s=0"),
+    Group("inversion=encoder edit=older draft=true", "align", "excerpt_frames=2"),
+    Group(INVERSION, "codes", CODES),
+    Group(INVERSION, "codes", "trainer.precision=bf16-mixed"),
+    Group(STYLE, "codes", "seed=1"),
+    Group(INVERSION, "invert", NOISE),
+    Group(INVERSION, "invert", "inversion.noise.sizes=[]"),
+    Group(f"{INVERSION} inversion.noise.sizes=[]", "invert", "inversion.noise.finest_size=16"),
+    Group(STYLE, "edit", "edit=nada_elf edit.strength=0.5"),
+    Group(FADING, "edit", "every_frame=true stitch.detail=false"),
+    Group(SOLVED, "target", "target_anchor=20 target_data=5 target_solver=steady"),
+    Group(SOLVED, "phase1", f"{OF_BOTH_PHASES} {OF_PHASE1}"),
+    Group(SOLVED, "phase1", f"{OF_A_FIT} mapper=levels mapper_init=zero"),
+    *separately(CALM, "target", "alpha=0.001 anchor_window=2 mapper_init=solved"),
+    Group(CALM, "phase1", "anchor=0 typical_anchor=false"),
+    Group(CALM, "phase1", "lambda_target=0 budget=thorough flow=dis domain=in"),
+    *separately(CALM, "phase1", "family.flow.size=31 family.measuring_flow.kind=farneback"),
+    Group(BOTH, "phase1", "recipe=released_code"),
+    Group(BOTH, "phase2", OF_PHASE2),
+    # After phase 1, other codes would renew phase 2 whatever its key has.
+    Group(PHASE2, "phase2", f"{OF_BOTH_PHASES} {OF_A_FIT}"),
+    *separately(STYLE, "stitch", "residual_motion=false stitch.recolour=false draft=true"),
+    Group(FADING, "stitch", "stitch.mode=poisson stitch.region=head stitch.feather=0.3"),
+    Group(CALM, "controls", "metrics.controls=true"),
+    Group(INVERSION, "metrics", "family.second_flow={kind:dis}"),
+    *separately(STYLE, "full_frames", "edit.from=0.04s edit.to=0.06s"),
+    Group(FADING, "full_frames", "edit.fade=0"),
+    Group(INVERSION, "slices.png", "metrics.slice_row=0.2"),
+    Group(STYLE, "metrics.json", "phase=both"),
+    Group(STYLE, "full.mp4", "render.label=true render.crf=30 render.lossless=true"),
+]
+# Changes that must reach neither a key nor a result, by the reason.
+WITHOUT_EFFECT = {
+    "it recomputes the same numbers to save memory": (BOTH, "trainer.checkpointing=true"),
+    "auto turns only a sideways picture": (TRACKED, "align.turn=0"),
+    "phase 2 reads none of them": (PHASE2, OF_PHASE1.replace("fixed_anchor=true", "mapper=frames")),
 }
 # Settings and groups without a case, by the reason.
 WITHOUT_CASE = {
@@ -83,13 +135,12 @@ WITHOUT_CASE = {
     "they choose hardware, which changes only the rounding": "trainer.accelerator trainer.num_threads trainer.workers",
     "the tiny networks offer no other value": "family.generator family.size family.flow.weights metrics.identity",
     "they belong to an edit's file, which edit=... changes": "edit.layer edit.mobile edit.ffhq",
-    "they act only with several processes": "phase1.divide_steps phase2.divide_steps",
     "it needs a callback, and tests/consistency/test_validation.py has its case": "trainer.restore_best",
     "they need other files or processes": "codes clip.fps stitch.tuning trainer.devices",
 }
-CASES = [(run, change) for run, changes in CHANGES.items() for change in changes.split()]
-SAMPLE = {(STYLE, "residual_motion=false"), *random.Random(0).sample(CASES, 5)}
-IN_FULL = {*SAMPLE, *((run, changes.split()[0]) for run, changes in CHANGES.items())}
+CASES = [group._replace(changes=change) for group in GROUPS for change in group.changes.split()]
+# One group for each stage computes it twice, to show that its result doesn't depend on which stages ran before it.
+IN_FULL = {group.reached: group for group in reversed(GROUPS)}.values()
 WITH_TIMES = {"manifest.json", "report.html", "epochs.csv"}
 
 
@@ -99,17 +150,11 @@ def run(tmp_path_factory):
     folder = tmp_path_factory.mktemp("stale")
     face_clip(folder, 3, (64, 64))[0].rename(folder / "other.mp4")
     _, points = face_clip(folder, 3)
-    np.save(folder / "moved.npy", np.load(points) + 1)
+    np.save(folder / "shaken.npy", np.load(points) + np.reshape([1, 2, 0], (3, 1, 1)))
+    np.save(folder / "gap.npy", np.load(points) * np.reshape([1, 1, np.nan], (3, 1, 1)))
     face = [cv2.resize(frame[:, 140:500], (180, 180)) for frame in read_pyav(probe(demo_clip()), range(3))]
     encode(folder / "face.mp4", np.stack(face))
     parse = cache(lambda settings: parsed(*TINY.split(), *settings.split()))
-
-    families = {}
-
-    def load_once(*arguments):
-        if (key := repr(arguments)) not in families:
-            families[key] = load_family(*arguments)
-        return families[key]
 
     @cache
     def run_once(settings: str, cache_folder: Path = folder / "cache") -> Path:
@@ -119,11 +164,8 @@ def run(tmp_path_factory):
 
     with random_weights(folder / "weights"), pytest.MonkeyPatch.context() as patch:
         patch.chdir(folder)
-        # None of these has a setting, so leaving out their work hides no stale result.
-        patch.setattr("tempcons.faces.attributes.detect_attributes", lambda *_: [])  # as the tiny weights say
-        patch.setattr("tempcons.consistency.mask_images.SAVED_PAIRS", 1)
         patch.setattr("tempcons.run.report.report.render_run", lambda *_: "")  # the page, which isn't compared
-        patch.setattr("tempcons.run.stages.job.load_family", load_once)
+        share_families(patch)
         yield run_once
 
 
@@ -135,23 +177,59 @@ def results(output: Path) -> dict[str, bytes]:
     return {path.name: path.read_bytes() for path in output.iterdir() if path.is_file() and path.name not in WITH_TIMES}
 
 
-def add_missing_stages(source: Path, cache_folder: Path) -> None:
-    """Copy the stages that a cache lacks, so that a run needn't compute them again. A stale one stays."""
-    for manifest in source.glob("*/*/manifest.json"):
-        if not (copy := cache_folder / manifest.parent.relative_to(source)).exists():
-            shutil.copytree(manifest.parent, copy)
+def keys(output: Path) -> list[str]:
+    return [stage["key"] for stage in stages(output)]
 
 
-@pytest.mark.parametrize(("settings", "change"), CASES, ids=[change for _, change in CASES])
+def differing_files(output: Path, other: Path) -> set[str]:
+    return {name for name, _ in results(output).items() ^ results(other).items()}
+
+
+def copy_stages(output: Path, cache_folder: Path) -> Path:
+    """Copy those stages of a run that a cache lacks. A stale one stays."""
+    for stage in stages(output):
+        copy = cache_folder / stage["step"] / stage["key"]
+        if not copy.exists():
+            shutil.copytree(stage["path"], copy)
+    return cache_folder
+
+
+def label(group: Group) -> str:
+    return f"{group.reached}:{group.changes.split()[0]}"
+
+
 @pytest.mark.slow
-def test_a_warm_cache_gives_what_an_empty_one_gives(run, settings, change, tmp_path):
-    warm_cache = Path(stages(run(settings))[0]["path"]).parents[1]
-    cold = results(run(f"{settings} {change}", tmp_path))
-    if (settings, change) not in IN_FULL:  # those also show that a stage doesn't depend on which stages ran before it
-        add_missing_stages(tmp_path, warm_cache)
-    warm = results(run(f"{settings} {change}"))
-    assert warm.keys() == cold.keys() and warm.keys() & {"metrics.json", "full.mp4"}
-    assert [name for name in cold if warm[name] != cold[name]] == []
+@pytest.mark.parametrize("case", CASES, ids=label)
+def test_a_change_reaches_its_key_or_its_file(run, case, tmp_path):
+    original = run(case.settings)
+    warm_cache = copy_stages(original, tmp_path)
+    if Path(case.reached).suffix:
+        assert case.reached in differing_files(original, run(f"{case.settings} {case.changes}", warm_cache))
+    else:
+        with pytest.raises(NotCachedError, match=f"^{case.reached}$"):
+            run(f"{case.settings} {case.changes} dry_run=true", warm_cache)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("group", GROUPS, ids=label)
+def test_a_warm_cache_gives_what_an_empty_one_gives(run, group, tmp_path):
+    changed = f"{group.settings} {group.changes}"
+    cold = run(changed, tmp_path / "empty")
+    warm_cache = copy_stages(run(group.settings), tmp_path / "warm")
+    if group not in IN_FULL:
+        copy_stages(cold, warm_cache)
+    warm = run(changed, warm_cache)
+    assert results(cold).keys() & {"metrics.json", "full.mp4"}
+    assert differing_files(cold, warm) == set()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("reason", WITHOUT_EFFECT)
+def test_a_change_without_effect_keeps_all_keys_and_results(run, reason, tmp_path):
+    settings, changes = WITHOUT_EFFECT[reason]
+    cold = run(f"{settings} {changes}", tmp_path)
+    assert keys(cold) == keys(run(settings))
+    assert differing_files(cold, run(settings)) == set()
 
 
 @pytest.mark.slow
@@ -172,7 +250,8 @@ def setting_names(values: dict, prefix: str = "") -> list[str]:
 
 
 def test_every_setting_has_a_case():
-    changed = {change.partition("=")[0] for _, change in CASES}
+    changes = " ".join(changes for *_, changes in [*GROUPS, *WITHOUT_EFFECT.values()])
+    changed = {change.partition("=")[0] for change in changes.split()}
     changed |= {f"{name}._target_" for name in ("inversion", "inversion.pivot", "family.flow", "family.measuring_flow")}
     exempt = tuple(f"{name}." for names in WITHOUT_CASE.values() for name in names.split())
     names = setting_names(parsed("edit=nada_sketch").composed)
