@@ -206,6 +206,7 @@ def test_a_change_reaches_its_key_or_its_file(run, case, tmp_path):
     if Path(case.reached).suffix:
         assert case.reached in differing_files(original, run(f"{case.settings} {case.changes}", warm_cache))
     else:
+        run(f"{case.settings} dry_run=true")  # without the change, no stage is missing
         with pytest.raises(NotCachedError, match=f"^{case.reached}$"):
             run(f"{case.settings} {case.changes} dry_run=true", warm_cache)
 
