@@ -8,8 +8,8 @@
 # make docs    the manual and the API reference as a website, in build/site; any warning fails it
 # make setup   only the virtual environment, with the tools of tests and lint, and the files that it needs
 # make figures CLIPS=FOLDER   measure the tables of the manual, or only TABLES="table1 styles"; SCALE=full takes three seeds
-# TORCH chooses PyTorch's build: cpu is much smaller, cu126 suits older GPUs and drivers (docs/gpus.md). The environment
-# keeps its build until you give another; TORCH= returns to the default one.
+# A new environment gets the build of PyTorch that suits this machine, and keeps it. TORCH=cpu or TORCH=cu126 chooses
+# another one, and TORCH= the default one (docs/gpus.md).
 
 PYTHON ?= python3
 VENV ?= .venv
@@ -27,16 +27,25 @@ RUNNABLE := $(VENV)/.runnable
 WITH_EXTRAS := $(VENV)/.extras
 WITH_DOCS := $(VENV)/.docs
 TORCH_FILE := $(VENV)/.torch
+TORCH_LOG := $(VENV)/torch.log
 LAST_TORCH := $(shell cat $(TORCH_FILE) 2>/dev/null)
+HAS_BUILD := $(wildcard $(TORCH_FILE) $(RUNNABLE) $(VENV)/lib/*/site-packages/torch)
+ifeq ($(origin TORCH)$(HAS_BUILD),undefined)
+CHOICE := torch-choice
+# This is read when a later step starts, so the variables that use it are defined with = too.
+TORCH = $(shell cat $(TORCH_FILE) 2>/dev/null)
+endif
 TORCH ?= $(LAST_TORCH)
 # Empty unless the environment has another build.
 SWITCH := $(if $(filter-out is-$(LAST_TORCH),is-$(TORCH)),torch-switch)
 # The packages of a build. Those for CUDA 12 and 13 have other names but share files, so they can't stay side by side.
 TORCH_PACKAGES := ^(torchvision|triton|cuda[-_].*|nvidia[-_](cu|nccl|nv).*)$$
 PIP := $(RUN)/python -m pip install --disable-pip-version-check
+REMOVE_TORCH := $(RUN)/python -m pip uninstall --yes torch \
+	$$($(RUN)/python -m pip list --disable-pip-version-check --format=freeze | cut -d= -f1 | grep -E '$(TORCH_PACKAGES)')
 # Only uv can choose a build of PyTorch by its name.
-USED_UV := $(or $(UV),$(if $(TORCH),$(RUN)/uv))
-INSTALL := $(if $(USED_UV),$(USED_UV) pip install --python $(RUN)/python $(TORCH:%=--torch-backend=%),$(PIP)) -c requirements.txt -e
+USED_UV = $(or $(UV),$(if $(TORCH),$(RUN)/uv))
+INSTALL = $(if $(USED_UV),$(USED_UV) pip install --python $(RUN)/python $(TORCH:%=--torch-backend=%),$(PIP)) -c requirements.txt -e
 # This ends a step of the installation, and shows its output only if it fails.
 LOG := $(VENV)/setup.log
 QUIETLY := > $(LOG) 2>&1 || { cat $(LOG) >&2; \
@@ -51,7 +60,7 @@ CHECK_VERSION := import sys; low, high = (tuple(map(int, v.split("."))) for v in
 REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
 
 .DEFAULT_GOAL := demo
-.PHONY: setup demo test test-quick test-all test-settings test-gpu lint format docs figures venv-rebuild torch-switch
+.PHONY: setup demo test test-quick test-all test-settings test-gpu lint format docs figures venv-rebuild torch-choice torch-switch
 
 setup: $(INSTALLED)
 
@@ -69,18 +78,30 @@ venv-rebuild:
 	@echo "setup: creating the virtual environment $(VENV)"
 	@$(PYTHON) -m venv --clear $(VENV)
 
+# The dry run finds out within seconds whether PyTorch's own index can be reached.
+torch-choice: TRY = $(or $(UV),$(RUN)/uv) pip install --python $(RUN)/python --torch-backend=$$build -c requirements.txt
+torch-choice: $(REBUILD)
+	@build=$$($(RUN)/python -I tempcons/base/runtime/torch_builds.py) || exit 1; \
+	test -n "$$build" || exit 0; \
+	echo "setup: installing it takes minutes; to watch that, run: tail -f $(TORCH_LOG)"; \
+	if { $(if $(UV),,$(PIP) uv &&) UV_HTTP_RETRIES=0 UV_HTTP_TIMEOUT=10 $(TRY) --dry-run --no-deps torch && \
+			$(TRY) -e . ; } > $(TORCH_LOG) 2>&1; then \
+		echo "$$build" > $(TORCH_FILE); \
+	else \
+		echo "setup: the $$build build can't be installed (see $(TORCH_LOG)); taking the default build instead" >&2; \
+		$(REMOVE_TORCH) $(QUIETLY); \
+	fi
+
 # Installers take any build of the right version for the one that is asked for, so the old one is removed: after a dry
 # run has found the new one.
-$(RUNNABLE): pyproject.toml requirements.txt $(REBUILD) $(SWITCH)
-	@echo "setup: installing PyTorch and the other packages. The first time, this downloads up to 3.5 GB and takes minutes."
+$(RUNNABLE): pyproject.toml requirements.txt $(REBUILD) $(CHOICE) $(SWITCH)
+	@echo "setup: installing the missing packages. With PyTorch for a GPU, this downloads 3.5 GB and takes minutes."
 	@echo "setup: to watch it, run: tail -f $(LOG)"
 	@$(if $(filter $(RUN)/uv,$(USED_UV)),$(PIP) uv $(QUIETLY))
 ifdef SWITCH
 	@$(if $(TORCH),$(INSTALL) . --dry-run --reinstall-package torch --reinstall-package torchvision $(QUIETLY))
 	@rm -f $@
-	@$(RUN)/python -m pip uninstall --yes torch \
-		$$($(RUN)/python -m pip list --disable-pip-version-check --format=freeze | cut -d= -f1 | grep -E '$(TORCH_PACKAGES)') \
-		$(QUIETLY)
+	@$(REMOVE_TORCH) $(QUIETLY)
 endif
 	@echo "$(TORCH)" > $(TORCH_FILE)
 	@$(INSTALL) . $(QUIETLY)

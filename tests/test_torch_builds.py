@@ -2,6 +2,7 @@
 
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -16,6 +17,7 @@ OTHERS = ("numpy", "torchmetrics", "pytorch-lightning", "nvidia-ml-py")
 FAKE = f"""#!/bin/sh
 case "$*" in
   -c*) ;;
+  -I*) exec "{sys.executable}" -S "$@";;
   *"pip list"*) printf '%s==1\\n' torch {" ".join(BUILD + OTHERS)};;
   $FAIL) echo "Collecting torch"; echo "No space left" >&2; exit 1;;
   *) echo "ran $*" | tee -a "$(dirname "$0")/calls";;
@@ -97,6 +99,46 @@ def test_a_failed_download_is_repeated(venv):
     assert "uninstall" in installer_calls(venv, "TORCH=cu126", "FAIL=*-e .", fails=True)[-1]
     [installation] = installer_calls(venv)
     assert "--torch-backend=cu126 " in installation
+
+
+@pytest.fixture
+def new_venv(venv, monkeypatch) -> Path:
+    """An empty environment on a machine whose driver needs cu126."""
+    if sys.platform != "linux":
+        pytest.skip("only Linux has a choice of builds")
+    (venv / ".runnable").unlink()
+    (venv / "nvidia-smi").write_text("#!/bin/sh\necho '550.54.14, 8.6'\n", encoding="utf-8")
+    (venv / "nvidia-smi").chmod(0o755)
+    monkeypatch.setenv("PATH", str(venv), prepend=":")
+    return venv
+
+
+@needs_make
+def test_a_new_environment_gets_its_build_in_every_step_and_keeps_it(new_venv):
+    calls = installer_calls(new_venv, "setup")
+    assert "[dev]" in calls[-1]
+    assert all("--torch-backend=cu126 " in call for call in calls)
+    assert installer_calls(new_venv) == []
+
+
+@needs_make
+@pytest.mark.parametrize("failure", ["*install* uv", "*--dry-run*", "*cu126*-e ."])
+def test_the_default_build_replaces_a_chosen_one_that_fails(new_venv, failure):
+    process = make_demo(new_venv, f"FAIL={failure}")
+    assert process.returncode == 0
+    assert "choosing PyTorch's cu126 build, because it supports driver 550" in process.stderr
+    assert "taking the default build instead" in process.stderr
+    *_, removal, installation, _ = (new_venv / "bin" / "calls").read_text("utf-8").splitlines()
+    assert "uninstall" in removal
+    assert "--torch-backend" not in installation
+    assert installer_calls(new_venv) == []
+
+
+@needs_make
+def test_a_build_that_the_user_names_is_never_replaced(new_venv):
+    assert installer_calls(new_venv, "TORCH=cpu", "FAIL=*=cpu*", fails=True) == []
+    [installation] = installer_calls(new_venv, "TORCH=")
+    assert "--torch-backend" not in installation
 
 
 def test_the_constraints_suit_every_build():
