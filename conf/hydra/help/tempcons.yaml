@@ -16,6 +16,7 @@ header: |
   ${program:} app                               edit in your browser
   ${program:} sweep table FOLDER                show a sweep's status, tables or report
   ${program:} weights list                      list, download or verify the networks
+  ${program:} cache                             show the size of the cache, or remove old stages
   ${program:} doctor                            test each stage on this machine, for a bug report
 footer: |
   Override any setting: ${program:} edit=surprised alpha=0.08 phase2.epochs=3

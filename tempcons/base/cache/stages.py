@@ -22,6 +22,7 @@ from filelock import FileLock, Timeout
 from tempcons.base.cache.code_hash import hash_function
 from tempcons.base.cache.installation import installation_key
 from tempcons.base.cache.keys import describe, hash_file, make_key
+from tempcons.base.cache.usage import MANIFEST, CacheUser
 from tempcons.base.runtime.allocator import release_freed_memory
 from tempcons.base.runtime.events import StageReused, emit, running
 from tempcons.base.runtime.new_files import write_json
@@ -29,7 +30,6 @@ from tempcons.errors import NotCachedError
 
 log = logging.getLogger(__name__)
 
-MANIFEST = "manifest.json"
 # The subfolder for a stage's checkpoints. It is deleted when the stage finishes.
 CHECKPOINT = "checkpoint"
 # Files up to this size are hashed in full; larger ones are sampled.
@@ -44,6 +44,7 @@ class Cache:
     dry_run: bool = False  # raise NotCachedError instead of computing a stage
     # one entry per requested stage: step, key, path, reused, seconds
     records: list[dict[str, Any]] = field(default_factory=list)
+    user: CacheUser = field(default_factory=CacheUser, compare=False, repr=False)
 
     def get(
         self,
@@ -66,6 +67,8 @@ class Cache:
         depends = {"inputs": describe(depends), "code": hash_function(make), "installation": installation_key()}
         key = make_key(stage, depends)
         folder = self.root / stage / key
+        if not self.dry_run or folder.exists():
+            self.user.use(folder)
         if self._reusable(stage, folder, remove=False):
             return folder
         if self.dry_run:

@@ -68,7 +68,7 @@ def measure(
     arguments: argparse.Namespace, index: int, flows: list[FlowNetwork], lpips: Distance | None
 ) -> VideoMetrics:
     """Measure one clip. Without a reference, the relative metrics and the distance are None."""
-    with tempfile.TemporaryDirectory(prefix="tempcons-metrics-") as scratch:
+    with tempfile.TemporaryDirectory(prefix="tempcons-metrics-", ignore_cleanup_errors=True) as scratch:
         cache = Cache(Path(scratch))
         frames, direct, source = (
             _read_frames(paths[index], cache) if paths else None
