@@ -49,3 +49,14 @@ def parse_loggers(values: dict[str, Any]) -> list[Component]:
         return [Component({name: value for name, value in rest.items() if name != "wandb"}, "logger"), *named]
     config = build_dataclass(WandbConfig, {name: value for name, value in rest.items() if name != TARGET}, "logger")
     return named if config.mode == "disabled" else [Component(rest, "logger"), *named]
+
+
+def log_destinations(values: dict[str, Any]) -> set[str]:
+    """Name the places that the settings ``logger`` log to. W&B online also writes the log that it writes offline."""
+    destinations = set()
+    for logger in parse_loggers(values):
+        destinations.add(logger.target)
+        mode = logger.values.get("wandb", "disabled")
+        if MODE_ALIASES.get(mode, mode) == "online":
+            destinations.add(f"W&B {logger.values.get('entity')}/{logger.values.get('project')}")
+    return destinations

@@ -123,17 +123,18 @@ def start_wandb(config: WandbConfig, folder: Path, settings: dict[str, Any], is_
             renew_run_id(folder)
         supersede_offline_logs(folder)
     job_id = job_run_id(folder)
+    inherited_tags = filter(None, os.environ.get("WANDB_TAGS", "").split(","))
     try:
         run = wandb.init(
             project=config.project or None,
             entity=config.entity or None,
             group=config.group or None,
-            tags=config.tags,
+            tags=list(dict.fromkeys([*config.tags, *inherited_tags])),
             name=config.name or folder.name,
             id=job_id or (secrets.token_hex(8) if is_nested else None),
             reinit="create_new",  # leaves wandb.run to the calling program
             resume="allow" if job_id and config.mode == "online" else None,
-            dir=str(folder),
+            dir=str(folder),  # not WANDB_DIR: a repeated job must find its earlier logs
             mode=config.mode,  # type: ignore[arg-type]
             config=settings,
             settings=wandb.Settings(console="off"),

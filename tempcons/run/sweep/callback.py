@@ -55,6 +55,8 @@ class SweepCallback(Callback):
         folder = Path(config.hydra.sweep.dir)
         with report_errors():
             jobs = read_jobs(folder, latest=True)
+        if is_search(config.hydra):  # all of its trials have ended, so these are left from an interrupted command
+            jobs = jobs[jobs.state != "missing"]
         try:
             if any(jobs.state == "done"):
                 print_results(folder, set(jobs.index))

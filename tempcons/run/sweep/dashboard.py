@@ -1,5 +1,6 @@
 """Creates a W&B workspace for a sweep, or for a whole project. It needs an account and the extra "dashboard"."""
 
+from collections.abc import Sequence
 from importlib.util import find_spec
 from typing import Any
 
@@ -14,6 +15,7 @@ BARS = {f"{name} before and after": [f"{stage}/{error}" for stage in STAGES] for
     f"reduction of {name} in percent": [f"{stage}/{error}_reduction" for stage in STAGES if stage != "direct"]
     for error, name in ERRORS.items()
 }
+MAX_RUNS = 1000  # a panel would show only the first ten
 MEDIA = ("side_by_side", "slices", "masks_phase1", "masks_phase2")
 # Only runs with phase=full have these, and the video "full".
 DELIVERED = ("source/e_warp", "delivered_without_phases/e_warp", "delivered/e_warp")
@@ -24,17 +26,21 @@ def make_workspace(entity: str, project: str, group: str | None) -> Any:
     import wandb_workspaces.reports.v2 as wr
     import wandb_workspaces.workspaces as ws
 
+    def bar_plot(title: str, keys: Sequence[str]) -> Any:
+        bars = MAX_RUNS * len(keys)
+        return wr.BarPlot(title=title, metrics=list(keys), max_runs_to_show=MAX_RUNS, max_bars_to_show=bars)
+
     axes: list[Any] = [*map(wr.Config, SETTINGS), *map(wr.SummaryMetric, METRICS)]
     results: list[Any] = [
         wr.ScatterPlot(title=f"{name} against {PANELS[cost]}", x=wr.SummaryMetric(cost), y=wr.SummaryMetric(error))
         for cost in COSTS
         for error, name in ERRORS.items()
     ]
-    results += [wr.BarPlot(title=title, metrics=list(keys)) for title, keys in BARS.items()]
+    results += [bar_plot(title, keys) for title, keys in BARS.items()]
     results.append(wr.ParallelCoordinatesPlot(columns=[wr.ParallelCoordinatesPlotColumn(axis) for axis in axes]))
     curves: list[Any] = [wr.LinePlot(title=title, x="step", y=[key]) for key, title in CURVES.items()]
     delivered: list[Any] = [
-        wr.BarPlot(title="E_warp of the face", metrics=list(DELIVERED)),
+        bar_plot("E_warp of the face", DELIVERED),
         wr.MediaBrowser(media_keys=["full"]),
     ]
     sections = [
@@ -46,7 +52,10 @@ def make_workspace(entity: str, project: str, group: str | None) -> Any:
     sections.append(ws.Section(name="Videos and images", panels=[media], is_open=True))
     runs = ws.RunsetSettings(filters=[ws.Metric("Group") == group] if group else [])
     name = f"tempcons: {group}" if group else "tempcons"
-    return ws.Workspace(entity=entity, project=project, name=name, sections=sections, runset_settings=runs)
+    settings = ws.WorkspaceSettings(max_runs=MAX_RUNS)
+    return ws.Workspace(
+        entity=entity, project=project, name=name, sections=sections, settings=settings, runset_settings=runs
+    )
 
 
 def save(entity: str, project: str, group: str | None) -> str:

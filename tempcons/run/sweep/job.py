@@ -26,6 +26,7 @@ from tempcons.base.settings.origin import Origin
 from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE, effect_table
 from tempcons.errors import ConfigError, MissingWeightsError, TempconsError
 from tempcons.networks.training.job_log import begin_attempt
+from tempcons.networks.training.logger_settings import log_destinations
 from tempcons.networks.weights.registry import why_unavailable
 from tempcons.run.sweep.gpu import reserve_gpu
 from tempcons.run.sweep.names import run_name
@@ -83,7 +84,7 @@ def run(config: DictConfig, folder: Path) -> dict[str, float]:
 
 
 def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
-    """Run the job in ``folder`` unless it is finished, and return its metrics.
+    """Run the job in ``folder`` unless it is finished and logged, and return its metrics.
 
     The folder is locked because a job on a cluster may outlive the command that started it.
 
@@ -94,11 +95,18 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
         raise ConfigError("config", f"trainer.devices = {config.trainer.devices} in a sweep", "leave it at 1")
     with FileLock(folder / ".lock"):
         status, code = read_status(folder), code_key(config, job_origin().folders)
+        logger_settings: Any = OmegaConf.to_container(config.logger, resolve=True)
+        destinations = log_destinations(logger_settings)
         if status["state"] == "done":
-            if status.get("code") == code:
+            logged = set(status.get("logged", []))
+            if status.get("code") != code:
+                log.info("%s was finished by another version of the code, running it again", folder.name)
+            elif destinations <= logged:
                 log.info("%s is already finished, skipping it", folder.name)
                 return status["metrics"]
-            log.info("%s was finished by another version of the code, running it again", folder.name)
+            else:
+                log.info("%s was finished with other loggers, logging it from the cache", folder.name)
+                destinations |= logged
         (folder / STATUS).unlink(missing_ok=True)
         if "project" in config.logger and not config.logger.get("group", "absent"):
             OmegaConf.update(config, "logger.group", folder.parent.name)
@@ -106,7 +114,7 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
         begin_attempt(folder, code)
         with reserve_gpu(config.trainer.accelerator):
             metrics = run(config, folder)
-        write_json(folder / STATUS, {"state": "done", "code": code, "metrics": metrics})
+        write_json(folder / STATUS, {"state": "done", "code": code, "logged": sorted(destinations), "metrics": metrics})
         return metrics
 
 

@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+import yaml
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from omegaconf import DictConfig, OmegaConf
 
@@ -15,7 +16,7 @@ from tempcons.base.cache import hash_file, hash_named_files, make_key
 from tempcons.base.settings.components import components_in
 from tempcons.base.settings.help import edits, program
 from tempcons.base.settings.quoting import FILES
-from tempcons.base.settings.saved_run import find_saved_config, load_saved_run
+from tempcons.base.settings.saved_run import find_saved_config, load_saved_run, read_when_written
 from tempcons.editing.sentences.paths import is_path, split_path
 from tempcons.errors import TempconsError
 from tempcons.run.nested_settings import flattened
@@ -74,7 +75,8 @@ def swept_settings(arguments: Sequence[str]) -> list[str]:
 def run_name(folder: Path) -> str | None:
     """Name a job after its swept settings, as in "lambda_r=50,alpha=0.04"; None if it has no saved overrides.
 
-    Where they are unknown, as in a search, all overrides that affect the result are listed.
+    These include the settings in which it differs from the jobs of earlier commands. Where they are unknown, as in a
+    search, all overrides that affect the result are listed.
     """
     if find_saved_config(folder) is None:
         return None
@@ -83,9 +85,21 @@ def run_name(folder: Path) -> str | None:
         swept = swept_settings(load_saved_run(folder.parent).overrides)
     except TempconsError:  # only a grid saves its command
         swept = []
+    else:
+        for other in started_jobs(folder.parent):
+            swept += [setting_name(override) for override in overrides if override not in other]
     relevant = [override for override in overrides if not setting_name(override).startswith(NOT_IN_KEY)]
     named = [override for override in relevant if setting_name(override) in swept] or relevant
     return ",".join(override.lstrip("+") for override in named) or None
+
+
+def started_jobs(sweep: Path) -> dict[tuple[str, ...], Path]:
+    """Return the folders of a sweep's jobs by their overrides, in the order in which they were last started."""
+    jobs = {}
+    for path in sorted(sweep.glob("*/config/overrides.yaml"), key=lambda path: path.stat().st_mtime):
+        if content := read_when_written(path):  # it is empty if the job was killed while Hydra wrote it
+            jobs[tuple(yaml.safe_load(content))] = path.parent.parent
+    return jobs
 
 
 def sweep_arguments(grid: Mapping[str, Any] | None, task: Sequence[str]) -> list[str]:

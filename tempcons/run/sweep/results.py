@@ -3,22 +3,22 @@
 import json
 import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 import pandas as pd
-import yaml
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.settings.help import program
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.old_names import OUT_OF_DOMAIN_KINDS
-from tempcons.base.settings.saved_run import SWEEP_FILE, load_saved_run, read_saved_settings, read_when_written
+from tempcons.base.settings.saved_run import SWEEP_FILE, load_saved_run, read_saved_settings
 from tempcons.errors import InputError
 from tempcons.networks.training.logger_settings import CURVES_FILE
+from tempcons.run.nested_settings import flattened, format_value
 from tempcons.run.sweep.job import METRICS, read_status
-from tempcons.run.sweep.names import NOT_IN_KEY
+from tempcons.run.sweep.names import NOT_IN_KEY, started_jobs
 
 # e_warp_2: e_warp with a flow network not used in training.
 # distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
@@ -50,11 +50,7 @@ def read_jobs(folder: Path, latest: bool = False, metrics: bool = False, experim
         >>> jobs = tempcons.read_jobs(Path("outputs/sweeps/NAME"))  # doctest: +SKIP
         >>> jobs[jobs.state == "failed"].error  # doctest: +SKIP
     """
-    files = sorted(folder.glob("*/config/overrides.yaml"), key=lambda path: path.stat().st_mtime)
-    # A job that was killed while Hydra wrote its settings leaves an empty file.
-    started = {
-        tuple(yaml.safe_load(content)): path.parent.parent for path in files if (content := read_when_written(path))
-    }
+    started = started_jobs(folder)
     rows = []
     planned = planned_jobs(folder)
     for overrides in dict.fromkeys(planned if latest and planned else [*planned, *started]):
@@ -68,10 +64,29 @@ def read_jobs(folder: Path, latest: bool = False, metrics: bool = False, experim
     jobs = pd.DataFrame(own or rows).set_index("job")
     relevant = [name for name in jobs.columns[2:] if re.split("[./]", name)[0] not in NOT_IN_KEY]
     swept = [name for name in relevant if jobs[name].nunique(dropna=False) > 1]
-    jobs = jobs[["state", "error", *swept]]
+    jobs = jobs[["state", "error", *swept]].copy()
+    for name, job in jobs[jobs.state == "done"].iterrows():
+        if omitted := list(job.index[job.isna()]):  # another command in the same folder has set these
+            jobs.loc[str(name), omitted] = used_values(folder / str(name), omitted)
     if not metrics:
         return jobs
     return jobs.join(read_metrics(folder, experiment).query("is_result").set_index("job")[METRIC_COLUMNS])
+
+
+def used_values(run: Path, names: Sequence[str]) -> list[str | None]:
+    """Return the values that some settings or groups had in a finished job, as texts; None for one that it lacks."""
+    values = flattened(used_settings(run)) | load_saved_run(run).runtime.get("choices", {})
+    return [format_value(values[name], _as_typed) if name in values else None for name in names]
+
+
+def used_settings(run: Path) -> dict[str, Any]:
+    """Return the settings in a job's manifest. Unlike its saved config, they include what the run has chosen."""
+    manifest = run / "manifest.json"
+    return json.loads(manifest.read_bytes()).get("settings", {}) if manifest.exists() else {}
+
+
+def _as_typed(value: Any) -> str:
+    return value if isinstance(value, str) else json.dumps(value).removesuffix(".0")
 
 
 def read_command(folder: Path) -> Any:
@@ -135,6 +150,8 @@ def read_metrics(folder: Path, experiment: str | None = None) -> pd.DataFrame:
     """
     jobs = read_jobs(folder, experiment=experiment)
     done = jobs[jobs.state == "done"].drop(columns=SETTINGS_WITH_COLUMNS, errors="ignore")
+    if all(jobs.state == "skipped"):
+        raise InputError("sweep", "all jobs were skipped", "choose another edit, or register the missing weights")
     if done.empty:
         raise InputError("sweep", f"none of {len(jobs)} jobs is finished", "run the same command again")
     runs = ((folder / str(name), describe_job(job)) for name, job in done.iterrows())
@@ -173,8 +190,7 @@ def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
 
 def job_domain(run: Path, config: DictConfig) -> str:
     """Return the domain that a job ran in. Its manifest has it, or else the edit's ``kind`` tells it."""
-    manifest = run / "manifest.json"
-    settings = json.loads(manifest.read_text(encoding="utf-8")).get("settings", {}) if manifest.exists() else {}
+    settings = used_settings(run)
     if "domain" in settings or "domain" in config:
         return "out" if settings.get("domain", config.get("domain"))["name"] == "out" else "in"
     kinds = {source.get("kind") for source in config.edit.values() if isinstance(source, DictConfig)}

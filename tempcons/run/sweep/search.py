@@ -49,7 +49,7 @@ def objective_names(config: DictConfig, hydra: Any) -> list[str]:
 
 
 def prepare_search(config: DictConfig) -> None:
-    """Check the objectives, and give Optuna their directions unless the user has chosen them.
+    """Check the objectives, and give Optuna their directions and a seed, unless the user has chosen them.
 
     Raises:
         ConfigError: no run logs such a key, or the directions don't match the objectives.
@@ -67,7 +67,15 @@ def prepare_search(config: DictConfig) -> None:
         raise ConfigError("sweep", finding, "give minimize or maximize for each, or leave the direction out")
     with flag_override(config.hydra, "readonly", False):
         config.hydra.sweeper.direction = chosen or usual
+        _seed_sampler(config.hydra.sweeper)
     print("search:", ", ".join(f"{direction} {name}" for direction, name in zip(chosen or usual, names, strict=True)))
+
+
+def _seed_sampler(sweeper: DictConfig) -> None:
+    """Let a repeated search draw the same trials, so that it resumes. A stored study must draw new ones instead."""
+    sampler = sweeper.sampler
+    if sweeper.storage is None and "seed" in sampler and sampler.seed is None:
+        sampler.seed = 0
 
 
 def _chosen_directions(hydra: Any) -> list[str]:

@@ -57,7 +57,7 @@ def swept_columns(table: pd.DataFrame) -> list[str]:
 def group_seeds(table: pd.DataFrame) -> list[Variant]:
     """Group the jobs into variants, in the order of their first jobs."""
     names = [name for name in swept_columns(table) if name != "seed"]
-    # Jobs of earlier commands in the same folder may have left a setting at its default.
+    # Jobs of earlier commands in the same folder may lack a setting, such as one that was added with +.
     table = table.fillna(dict.fromkeys(names, "default")).assign(seed=table.get("seed", "default"))
     return [
         Variant(dict(zip(names, values, strict=True)), list(jobs.job), jobs.groupby("seed")[METRIC_COLUMNS].mean())

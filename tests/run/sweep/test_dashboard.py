@@ -19,6 +19,9 @@ def test_the_workspace_shows_a_group_with_all_metrics():
     curves = "val/e_warp", "val/e_warp_lai2018", "val/lpips", "val/sharpness"
     for part in ("a-sweep", *curves, "direct/e_warp_lai2018", "side_by_side", "masks_phase1", *dashboard.METRICS):
         assert part in model
+    assert workspace.settings.max_runs == dashboard.MAX_RUNS
+    bars = [panel for panel in workspace.sections[0].panels if hasattr(panel, "max_bars_to_show")]
+    assert {panel.max_runs_to_show for panel in bars} == {dashboard.MAX_RUNS}
 
 
 def test_the_command_and_the_script_save_a_workspace(capsys, monkeypatch):

@@ -13,7 +13,9 @@ from tiny_family import face_clip
 from wandb_files import read_run
 
 from tempcons.consistency.generator_phase import GeneratorTunePhase
+from tempcons.networks.weights import registry
 from tempcons.run.sweep import job
+from tempcons.run.sweep.results import read_jobs
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_plots")]
 
@@ -89,3 +91,34 @@ def test_online_a_job_adds_what_its_run_lacks(sweep, tmp_path, capsys, monkeypat
     del rows[-3:]
     assert train(arguments, capsys, tmp_path).code == 0 and len(server) == 1
     assert_each_point_once(rows)
+
+
+def test_a_finished_job_is_logged_from_the_cache_when_it_gets_a_logger(sweep, tmp_path, capsys, monkeypatch):
+    monkeypatch.setenv("WANDB_TAGS", "a,b")
+    assert train([*sweep, "logger.wandb=disabled"], capsys, tmp_path).code == 0
+    monkeypatch.setattr(GeneratorTunePhase, "training_step", None)
+    assert train([*sweep, "logger.tags=[c]"], capsys, tmp_path).code == 0
+    [logs] = tmp_path.glob("outputs/sweeps/s/*/wandb")
+    run = read_run(logs.parent)
+    assert_each_point_once(run.history)
+    assert set(run.info.tags) == {"a", "b", "c"}
+    monkeypatch.setattr(job, "run", None)
+    for mode in ("disabled", "offline"):
+        assert train([*sweep, f"logger.wandb={mode}"], capsys, tmp_path).code == 0
+
+
+def test_one_more_job_has_a_short_name_and_the_others_show_their_values(sweep, tmp_path, capsys):
+    assert train([*sweep, "logger.wandb=disabled"], capsys, tmp_path).code == 0
+    assert train([*sweep, "lambda_r=200", "budget=quick"], capsys, tmp_path).code == 0
+    folder = tmp_path / "outputs" / "sweeps" / "s"
+    jobs = read_jobs(folder)
+    assert jobs[["lambda_r", "budget"]].to_numpy().tolist() == [["200", "quick"], ["20", "auto"]]
+    assert read_run(folder / jobs.index[0]).info.display_name == "lambda_r=200,budget=quick"
+
+
+def test_a_sweep_that_skips_every_job_does_not_advise_to_repeat_it(sweep, tmp_path, capsys, monkeypatch):
+    monkeypatch.setattr(job, "run", lambda config, folder: registry.require(["styleclip-beard"]))
+    ended = train(sweep, capsys, tmp_path)
+    assert ended.code == 1
+    assert "all jobs were skipped" in ended.err
+    assert "again" not in ended.err

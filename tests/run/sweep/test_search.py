@@ -18,12 +18,16 @@ def search(tmp_path, capsys, monkeypatch, without_plots):
     """Returns how a search ended, the alphas that it tried, and those that it printed as the best."""
     pytest.importorskip("hydra_plugins.hydra_optuna_sweeper", reason="the extra 'sweeps' isn't installed")
     tried = []
+    stops = []
 
     def pipeline(config, folder):
         tried.append(config.recipe.alpha)
+        if len(tried) in stops:
+            raise KeyboardInterrupt
         return write_results(folder, config.recipe.lambda_r, config.recipe.alpha)
 
-    def run(arguments):
+    def run(arguments, stop_at=None):
+        stops.append(stop_at)
         ended = train(shlex.split(SEARCH + arguments), capsys, tmp_path)
         best = re.findall(r"^  alpha=([\d.]+): ", ended.out.partition("Best settings")[2], re.MULTILINE)
         return ended, tried, list(map(float, best))
@@ -83,3 +87,14 @@ def test_a_later_trial_without_an_objective_is_left_out():
     assert select_objectives(logged, ["blinks"]) is None
     with pytest.raises(ConfigError):
         select_objectives(logged, ["blinks"], is_first=True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("change", "trials"), [("", 4), ("hydra.sweeper.sampler.seed=1", 5)])
+def test_an_interrupted_search_resumes_unless_it_gets_another_seed(search, change, trials):
+    ended, _, _ = search("optuna", stop_at=2)
+    assert ended.code == 130
+    ended, tried, _ = search(f"optuna {change}")
+    assert ended.code == 0
+    assert len(tried) == trials
+    assert "missing" not in ended.err
