@@ -5,10 +5,10 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from tempcons.api import compose
 from tempcons.base.settings.cli import compose_overrides, report_errors
 from tempcons.base.settings.hydra_internals import expand_jobs
-from tempcons.base.settings.migration import without_gone
+from tempcons.base.settings.migration import renew, without_gone
+from tempcons.base.settings.origin import Origin
 from tempcons.commands import log_to_terminal
 from tempcons.errors import WeightsError
 from tempcons.networks.weights import registry
@@ -50,13 +50,22 @@ def inspect_file(path: Path) -> None:
 
 def needed_weights(settings: Sequence[str]) -> list[str]:
     """Return the weights of a run, or of all jobs in an experiment's grid. Jobs that a sweep skips are left out."""
-    params = compose_overrides(expand_arguments(settings), with_hydra=True).hydra.sweeper.get("params") or {}
-    fixed = {"clip.path", "seed", *map(setting_name, settings)}  # the first two need no weights
-    if not (grid := [f"{name}={values}" for name, values in params.items() if name not in fixed]):
-        return compose(*settings).official_weights()
+    from tempcons.run.config import parse  # slow to import
+
+    overrides = expand_arguments(settings)  # only once, as it prints what it has renamed
+
+    def weights_of(job: Sequence[str]) -> list[str]:
+        arguments = [*job, *overrides]
+        return parse(compose_overrides(arguments), Origin.of_overrides(arguments)).official_weights()
+
+    params = compose_overrides(overrides, with_hydra=True).hydra.sweeper.get("params") or {}
+    fixed = {"clip.path", "seed", *map(setting_name, overrides)}  # the first two need no weights
+    grid = [f"{name}={values}" for name, values in params.items() if name not in fixed]
+    if not grid:
+        return weights_of([])
     names = []
-    for job in expand_jobs(grid):
-        needed = compose(*job, *settings).official_weights()
+    for job in expand_jobs(renew(grid, overrides)):
+        needed = weights_of(job)
         if reason := "; ".join(filter(None, map(registry.why_unavailable, needed))):
             print(f"left out {' '.join(job)}: {reason}", file=sys.stderr)
         else:

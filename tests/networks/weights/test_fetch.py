@@ -393,7 +393,7 @@ def test_each_published_file_has_a_licence_and_a_check():
 
 
 def test_a_run_names_all_that_it_needs():
-    needed = command.compose("family=ffhq", "edit=eyeglasses").official_weights()
+    needed = command.needed_weights(["family=ffhq", "edit=eyeglasses"])
     assert {"stylegan2-ada-ffhq", "e4e-ffhq", "styleclip-eyeglasses", "raft-large", "alexnet"} <= set(needed)
     assert set(needed) <= set(registry.entries())
     assert exit_code(command.main, ["fetch", "--for", "family=ffhq", "edit=eyeglases"]) == 1
@@ -407,3 +407,11 @@ def test_of_alexnet_only_the_convolutions_are_kept(tmp_path, zipped):
     keep_convolutions(path)
     kept = load_file(path)
     assert kept.keys() == state.keys() and all(torch.equal(kept[key], state[key]) for key in state)
+
+
+@pytest.mark.parametrize("grid", [[], ["experiment=table3"]])
+def test_a_renamed_setting_is_printed_once(capsys, grid):
+    assert command.needed_weights(["edit=glasses", "hardware=cpu", *grid])
+    lines = capsys.readouterr().err.splitlines()
+    assert "hardware=cpu is trainer=cpu now" in lines
+    assert len(lines) == len(set(lines))
