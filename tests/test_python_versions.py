@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from tempcons.__main__ import main
+from tempcons.base.settings.hydra_internals import lazy_help_allowed
 
 ROOT = Path(__file__).parent.parent
 needs_make = pytest.mark.skipif(not shutil.which("make"), reason="make isn't installed")
@@ -34,6 +35,16 @@ def test_the_command_starts_where_argparse_validates_help_texts(monkeypatch, cap
     assert stop.value.code == 0 and "--shell-completion" in capsys.readouterr().out
     with pytest.raises(ValueError, match="badly formed"):  # other parsers keep the check
         argparse.ArgumentParser().add_argument("--other", help=object())  # type: ignore[arg-type]
+
+
+def test_the_check_stays_off_until_the_last_of_two_threads_has_left():
+    first, second = lazy_help_allowed(), lazy_help_allowed()
+    first.__enter__()
+    second.__enter__()
+    first.__exit__(None, None, None)
+    assert "_check_help" in vars(argparse.ArgumentParser)
+    second.__exit__(None, None, None)
+    assert "_check_help" not in vars(argparse.ArgumentParser)
 
 
 def fake_python(path: Path, prelude: str = "") -> Path:

@@ -28,6 +28,7 @@ from hydra.plugins.config_source import ConfigResult
 from hydra.types import RunMode
 from omegaconf import DictConfig, OmegaConf
 
+from tempcons.base.runtime.shared_context import shared_context
 from tempcons.base.settings.files import package_header, read_settings
 from tempcons.base.settings.folders import CONF
 
@@ -158,13 +159,9 @@ def split_flags(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
     return flags, [*parsed.overrides, *(argument for argument in unknown if not argument.startswith("-"))]
 
 
-@contextmanager
+@shared_context
 def lazy_help_allowed() -> Iterator[None]:
     """Switch off the check of help texts in Python 3.14's argparse, which rejects that of ``--shell-completion``."""
-    is_outermost = "_check_help" not in vars(argparse.ArgumentParser)
     argparse.ArgumentParser._check_help = lambda parser, action: None  # type: ignore[attr-defined]
-    try:
-        yield
-    finally:
-        if is_outermost:
-            del argparse.ArgumentParser._check_help  # type: ignore[attr-defined]  # restores the inherited method
+    yield
+    del argparse.ArgumentParser._check_help  # type: ignore[attr-defined]  # restores the inherited method
