@@ -130,10 +130,14 @@ class ToRGB(nn.Module):
         self.clamp = clamp
 
     def forward(self, x: Tensor, w: Tensor, skip: Tensor | None = None) -> Tensor:
-        image = self.conv(x, w) + self.bias.to(x.dtype)
+        # As in NVIDIA's network, the image stays in float32. bfloat16 would round it to about 8 bits in each block.
+        image = self.conv(x, w).to(self.bias.dtype) + self.bias
         if self.clamp is not None:
             image = image.clamp(-self.clamp, self.clamp)
-        return image if skip is None else image + self.upsample(skip)
+        if skip is None:
+            return image
+        with torch.autocast(skip.device.type, enabled=False):
+            return image + self.upsample(skip)
 
 
 class Generator(FaceGenerator):

@@ -6,7 +6,7 @@ import torch.nn.functional as F
 from tiny import gradient, tiny_codes, tiny_generator
 from torch import Tensor
 
-from tempcons.networks.stylegan2 import ModulatedConv2d, Upsample
+from tempcons.networks.stylegan2 import ModulatedConv2d, ToRGB, Upsample
 
 
 def modulated_weights(layer: ModulatedConv2d, x: Tensor, w: Tensor) -> Tensor:
@@ -59,3 +59,11 @@ def test_freezing_the_last_layers_freezes_the_images_they_write():
     names = {id(parameter): name for name, parameter in generator.named_parameters()}
     tuned = {".".join(names[id(p)].split(".")[:2]) for p in generator.layer_parameters(5)}
     assert tuned == {"convs.4", "convs.5", "to_rgbs.2"}
+
+
+def test_the_skip_image_stays_in_float32_in_mixed_precision():
+    layer = ToRGB(4, 16, upsample=True, clamp=None)
+    skip = torch.rand(1, 3, 4, 4)
+    with torch.autocast("cpu", torch.bfloat16):
+        image = layer(torch.zeros(1, 4, 8, 8, dtype=torch.bfloat16), torch.ones(1, 16), skip)
+    torch.testing.assert_close(image, layer.upsample(skip))
