@@ -196,7 +196,7 @@ def prepare_phases(
         >>> generator = torch.nn.Sequential(torch.nn.ConvTranspose2d(4, 3, 8, stride=8), torch.nn.Tanh())
         >>> codes = torch.randn(1, 4, 8, 8) + 0.1 * torch.randn(4, 4, 8, 8)
         >>> phases = tempcons.prepare_phases(generator, codes)
-        >>> pl.Trainer(max_epochs=2).fit(phases.latent_phase(), phases.pairs())  # doctest: +SKIP
+        >>> pl.Trainer(devices=1, max_epochs=2).fit(phases.latent_phase(), phases.pairs())  # doctest: +SKIP
     """
     from tempcons.consistency.method import set_up
 

@@ -35,12 +35,13 @@ from tempcons.consistency.measuring import Measurements
 from tempcons.consistency.motion import fit_motion, move_frames
 from tempcons.consistency.pairs import AnchorPairDataModule, PairDataset
 from tempcons.consistency.phase import ConsistencyPhase
-from tempcons.consistency.settings import PhaseSettings, Recipe
+from tempcons.consistency.settings import PHASES, PhaseSettings, Recipe
 from tempcons.consistency.sharpness_guard import GuardOutcome, last_sharp_state, report_blur
 from tempcons.consistency.solved_residuals import RIDGE_SCALE, calm_residuals, solve_residuals
 from tempcons.consistency.step_size import CodeUnit
 from tempcons.consistency.target import target_frames
 from tempcons.consistency.validation import MONITORED
+from tempcons.errors import ConfigError
 from tempcons.networks.phase_networks import PhaseNetworks
 from tempcons.networks.render import render_frames
 from tempcons.networks.thumbnail import Thumbnails
@@ -81,8 +82,10 @@ class Phases:
         If the recipe and the video allow it, the motion step follows the last phase.
 
         Raises:
-            ConfigError: training diverged.
+            ConfigError: there is no such ``phase``, or training diverged.
         """
+        if phase not in PHASES:
+            raise ConfigError("config", f"phase = {phase!r}", f"known: {', '.join(PHASES)}")
         results, codes = dict[str, Rendering](), self.video.codes
         self._final_phase = "phase1" if phase == "latent" else "phase2"
         if phase not in ("direct", "generator"):
@@ -132,9 +135,24 @@ class Phases:
             self.fit(module, codes, folder := Path(mkdtemp(dir=self.records or scratch)))
         return folder
 
-    def epoch_steps(self, settings: PhaseSettings) -> int | None:
-        """Return the most steps that each device takes in an epoch of a phase; None for no limit."""
-        steps, devices = settings.steps, self.trainer.device_count
+    def trainer_for(self, phase: str) -> TrainerConfig:
+        """Return the trainer settings of "phase1" or "phase2".
+
+        One device takes the budget's few steps of a mapper that SGD trains. Divided among devices, they would hardly
+        leave their warm-up, and at a learning rate that made up for it they would overshoot.
+        """
+        if phase == "phase1" and self.recipe.mapper != "levels" and self.recipe.phase1.is_divided:
+            return replace(self.trainer, devices=1)
+        return self.trainer
+
+    def epoch_steps(self, settings: PhaseSettings, devices: int | None = None) -> int | None:
+        """Return the most steps that each device takes in an epoch of a phase; None for no limit.
+
+        Args:
+            devices: how many share the phase; None for all of the trainer's.
+        """
+        steps = settings.steps
+        devices = devices or self.trainer.device_count
         if steps:
             steps = max(steps, steps_for(len(self.video.codes), steps, settings.growth))
             steps = math.ceil(steps / devices) if settings.divide_steps else steps
@@ -150,7 +168,8 @@ class Phases:
     def describe_length(self, phase: str, folder: Path | None = None) -> str:
         """Say for the log how long "phase1" or "phase2" trains, or how long it has trained in ``folder``."""
         settings = getattr(self.recipe, phase)
-        epochs, steps = self.trainer.arguments.get("max_epochs", settings.epochs), self.epoch_steps(settings)
+        epochs = self.trainer.arguments.get("max_epochs", settings.epochs)
+        steps = self.epoch_steps(settings, self.trainer_for(phase).device_count)
         done = len(load_epochs(folder)) if folder else 0
         length = f"stopped after {done} of " * (0 < done < epochs) + f"{epochs} epoch{'s' * (epochs != 1)}"
         return length + ("" if steps is None else f", at most {steps} steps per epoch")
@@ -275,7 +294,8 @@ class Phases:
 
     def latent_phase(self, mapper: nn.Module | None = None) -> LatentMLPPhase:
         """Create the module of phase 1, with the recipe's MLP unless another is given."""
-        video, recipe, networks = self.video, self.recipe.on_devices(self.trainer.device_count), self.networks
+        video, networks = self.video, self.networks
+        recipe = self.recipe.on_devices(self.trainer_for("phase1").device_count)
         torch.manual_seed(self.seed)  # the random state would depend on which earlier stages were cached
         if self.is_calm and mapper is None:
             recipe = replace(recipe, phase1=recipe.phase1.with_rates_times(CALM_RATE))
@@ -344,23 +364,25 @@ class Phases:
         ]
         if self.validates and not OWN_SCHEDULE & self.trainer.arguments.keys():
             callbacks.insert(0, ValidationSchedule(1 if self.is_monitored else self.metrics_every or 1))
-        label, logger, steps = f"{name} ({self.recipe.recipe})", self.loggers(name), self.epoch_steps(settings)
+        label = f"{name} ({self.recipe.recipe})"
+        trainer = self.trainer_for(name)
+        steps = self.epoch_steps(settings, trainer.device_count)
         log.info("%s: %s", label, planned := self.describe_length(name))
         # The limits are part of ``steps`` and ``validates``. The validation is a single batch, which has no fractions.
         arguments = {key: value for key, value in self.trainer.arguments.items() if key not in LIMITS}
-        if self.trainer.device_count > 1:  # other processes train, and one of them needs this one's GPU
+        if trainer.device_count > 1:  # other processes train, and one of them needs this one's GPU
             module.cpu()
             self.networks.leave_device()
         fit(
             module,
             pairs,
             folder,
-            replace(self.trainer, arguments=arguments),
+            replace(trainer, arguments=arguments),
             label,
             settings.epochs,
             epoch_steps=steps,
             callbacks=callbacks,
-            logger=logger,
+            logger=self.loggers(name),
             validates=self.validates,
         )
         if (trained := self.describe_length(name, folder)) != planned:

@@ -38,7 +38,7 @@ class GeneratorTunePhase(ConsistencyPhase):
         >>> codes = torch.randn(1, 4, 8, 8) + 0.1 * torch.randn(4, 4, 8, 8)
         >>> phases = tempcons.prepare_phases(generator, codes)
         >>> phase = phases.generator_phase()
-        >>> pl.Trainer(max_epochs=2).fit(phase, phases.pairs())  # doctest: +SKIP
+        >>> pl.Trainer(devices=1, max_epochs=2).fit(phase, phases.pairs())  # doctest: +SKIP
         >>> phase.render(codes).shape
         torch.Size([4, 3, 64, 64])
     """

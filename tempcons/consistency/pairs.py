@@ -13,7 +13,7 @@ from tempcons.base.frames import Frames
 from tempcons.consistency.edited_video import AnchorWindow, EditedVideo
 from tempcons.consistency.patches import is_centre_step
 from tempcons.consistency.validation import ValidationPairs
-from tempcons.networks.training.gpu import gpu_problem
+from tempcons.networks.training.processes import collate_by_value
 
 Batch = dict[str, Tensor]
 Pair = tuple[int, int]
@@ -172,7 +172,8 @@ class AnchorPairDataModule(pl.LightningDataModule):
             batch_size=self.pairs_per_step,
             sampler=sampler if self.resumed_at is None else ResumedSampler(sampler, *self.resumed_at),
             num_workers=self.workers,
-            pin_memory=gpu_problem() is None,
+            collate_fn=collate_by_value if self.workers else None,
+            pin_memory=self.trainer is not None and self.trainer.strategy.root_device.type == "cuda",
             persistent_workers=self.workers > 0,
         )
 

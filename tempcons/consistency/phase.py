@@ -11,6 +11,7 @@ from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
 from tempcons.base.frames import Frames, to_frames
+from tempcons.base.runtime.process_state import use_driver_check
 from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
 from tempcons.consistency.flow_masks import FlowMaskCallback, PairFlow, RenderedPair
 from tempcons.consistency.pairs import NO_IMAGES, AnchorPairDataModule, Batch, stack_pair
@@ -51,6 +52,9 @@ class ConsistencyPhase(PartialCheckpointModule):
     def settings(self) -> PhaseSettings:
         """The optimiser settings of this phase."""
         return getattr(self.recipe, self.phase_name)
+
+    def setup(self, stage: str) -> None:
+        use_driver_check()  # this may be a new process, or a user's own Trainer
 
     def configure_callbacks(self) -> list[Callback]:
         """Add ``flow_masks`` to the Trainer's callbacks, unless they have one."""

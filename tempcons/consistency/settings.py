@@ -57,6 +57,11 @@ class PhaseSettings:
     warm_up: float = WARM_UP_FRACTION  # fraction of the steps over which the learning rate rises; the paper has none
     divide_steps: bool = False  # several devices divide ``steps`` among them; otherwise each takes them all
 
+    @property
+    def is_divided(self) -> bool:
+        """Whether several devices each take only a part of ``steps``."""
+        return self.divide_steps and bool(self.steps)
+
     def with_rates_times(self, factor: float) -> "PhaseSettings":
         """Return these settings with all learning rates multiplied."""
         kernel_lr, noise_lr = (rate and factor * rate for rate in (self.kernel_lr, self.noise_lr))
@@ -144,9 +149,8 @@ class Recipe:
         therefore grow with the square root of ``count``. Source: Malladi et al. 2022, "On the SDEs and Scaling Rules
         for Adaptive Gradient Algorithms".
         """
-        first, second = (
-            count**0.5 if phase.divide_steps and phase.steps else 1 for phase in (self.phase1, self.phase2)
-        )
+        first = count**0.5 if self.phase1.is_divided else 1
+        second = count**0.5 if self.phase2.is_divided else 1
         phase1, phase2 = self.phase1.with_rates_times(first), self.phase2.with_rates_times(second)
         return replace(self, phase1=phase1, phase2=phase2, weight_decay=second * self.weight_decay)
 

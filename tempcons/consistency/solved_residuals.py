@@ -46,7 +46,9 @@ def calm_residuals(edited: EditedVideo) -> Tensor:
         parts, eye = find_parts(edited, frames, samples.shape[-1]), torch.eye(len(frames), dtype=torch.float64)
         samples -= samples.mean(0)
         outside, inside = (_gram(samples * weights.sqrt()) for weights in (1 - parts, parts))
-        keep = outside + CALM_PART_WEIGHT * inside + CALM_RIDGE * outside.diag().mean().clamp_min(1e-3) * eye
+        # If the parts fill the frame, the ridge must still exceed the rounding errors of their term.
+        variance = torch.maximum(outside.diag().mean(), 0.1 * inside.diag().mean()).clamp_min(1e-3)
+        keep = outside + CALM_PART_WEIGHT * inside + CALM_RIDGE * variance * eye
         # The mix M minimises tr((M - I) keep (M - I)^T) + tr(M^T cost M outside). With these two bases, every entry
         # of M can be solved by itself.
         costs, modes = torch.linalg.eigh(CALM * eye.diff(dim=0).T @ eye.diff(dim=0) + TO_MEAN * eye)

@@ -6,8 +6,10 @@ from contextlib import contextmanager
 
 import torch
 
+from tempcons.base.runtime.process_state import use_driver_check
 from tempcons.errors import ConfigError, TempconsError
 from tempcons.networks.training.gpu import gpu_problem, gpu_remedy
+from tempcons.networks.training.ranks import warn_of_torchrun
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.weights.settings import FamilyConfig
 
@@ -23,10 +25,14 @@ def pick_device(trainer: TrainerConfig, family: FamilyConfig) -> torch.device:
     Raises:
         ConfigError: there is no usable GPU, although the trainer or the family requires one.
     """
+    use_driver_check()
+    warn_of_torchrun()
     if trainer.accelerator == "cpu":
         return torch.device("cpu")
     problem = gpu_problem()
     if problem is None:
+        if trainer.precision not in ("auto", trainer.used_precision):
+            log.warning("this GPU has no bfloat16, so the run computes in float32, which needs more memory")
         return torch.device("cuda")
     remedy = gpu_remedy()
     finding = f"{problem}; {remedy}" if remedy else problem

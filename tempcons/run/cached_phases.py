@@ -23,7 +23,7 @@ from tempcons.networks.weights.stored import save_codes, save_generator, saved_c
 from tempcons.run.metrics.crops import cached_measurements
 
 # Settings that only one phase reads. The other's cache key omits them, so a sweep over lambda_r runs phase 1 once.
-ONLY_PHASE1 = ("alpha", "lambda_rf", "mapper", "mapper_init", "thumbnails", "target_pixels", "phase1")
+ONLY_PHASE1 = ("alpha", "lambda_rf", "mapper", "mapper_init", "thumbnails", "target_pixels", "fixed_anchor", "phase1")
 ONLY_PHASE2 = (
     *("lambda_r", "r_factor", "lambda_m", "outside_power", "regularise_every", "weight_decay"),
     *("first_layer", "last_layer", "frozen_share", "phase2"),
@@ -65,14 +65,14 @@ class CachedPhases(Phases):
         settings = asdict(replace(self.recipe, losses={}))
         return {
             **self._video_key,
-            # With calm codes, phase 2's target follows from its codes.
-            "target": self.target_for(None) if phase == "phase1" else self.target,
+            # Only a solved target. Calm codes follow from the video, and their rounding depends on the threads.
+            "target": self.target,
             "recipe": {name: value for name, value in settings.items() if name not in (*unused, *NOT_IN_KEY)},
             "losses": component_key(losses_of_phase(self.recipe, phase)),
             "curve": {"validation": self.metrics_every, "gradients": self.log_gradients},  # cached with the result
             # Other validation pairs change a result only through a callback, so phase=full can reuse phase=both.
             "validated": self.measured if self.trainer.callbacks else None,
-            "trainer": self.trainer.cache_key(),
+            "trainer": self.trainer_for(phase).cache_key(),
             "seed": self.seed,
             **self.context.family.cache_key("generator", "perceptual", "flow", "measuring_flow"),
         }

@@ -245,3 +245,8 @@ def test_a_users_callbacks_and_trainer_arguments_reach_the_phase(tmp_path, phase
     result = run_phase(phase, tmp_path, replace(trainer, root_dir=str(tmp_path / "run")))
     assert logged(result, "clip") == [0.5, 0.5] and len(list((tmp_path / "run" / phase).rglob("*.ckpt"))) == 1
     assert trainer.alone().cache_key() == CPU.cache_key() != trainer.cache_key(), "an inversion is reused"
+
+
+def test_an_unknown_phase_is_refused(tmp_path):
+    with pytest.raises(ConfigError, match="direct, latent, generator, both"):
+        phases_of(tiny_edited(), tiny_recipe(), tmp_path).run("phase1")

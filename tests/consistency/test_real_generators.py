@@ -201,8 +201,8 @@ def test_the_manuals_own_trainer_takes_codes_on_a_gpu(gpu):
     latents, options = flickering()[1].to(GPU), {"max_steps": 1, "logger": False, "enable_checkpointing": False}
     phases = tempcons.prepare_phases(Decoder().to(GPU), latents, "flow=dis")
     phase1, phase2 = phases.latent_phase(), phases.generator_phase()
-    pl.Trainer(**options).fit(phase1, phases.pairs())
-    pl.Trainer(**options).fit(phase2, phases.pairs(refined := phase1.refine(latents)))
+    pl.Trainer(devices=1, **options).fit(phase1, phases.pairs())
+    pl.Trainer(devices=1, **options).fit(phase2, phases.pairs(refined := phase1.refine(latents)))
     assert refined.shape == latents.shape and refined.device == phase2.render(refined).device == GPU
 
 

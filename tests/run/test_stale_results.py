@@ -125,7 +125,7 @@ GROUPS = [
 WITHOUT_EFFECT = {
     "it recomputes the same numbers to save memory": (BOTH, "trainer.checkpointing=true"),
     "auto turns only a sideways picture": (TRACKED, "align.turn=0"),
-    "phase 2 reads none of them": (PHASE2, OF_PHASE1.replace("fixed_anchor=true", "mapper=frames")),
+    "phase 2 reads none of them": (PHASE2, f"{OF_PHASE1} mapper=frames"),
 }
 # Settings and groups without a case, by the reason.
 WITHOUT_CASE = {

@@ -1,13 +1,27 @@
-"""Contexts that restore the global state of a process, so that the Python API doesn't disturb its caller."""
+"""The global state of a process, and contexts that restore it, so that the Python API doesn't disturb its caller."""
 
 import logging
 import os
 import random
+import warnings
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
 from tempcons.base.runtime.allocator import stop_keeping_freed_memory
 from tempcons.base.runtime.shared_context import shared_context
+
+
+def use_driver_check() -> None:
+    """Let ``torch.cuda.is_available`` ask the driver whether it can run CUDA.
+
+    Importing Lightning makes it only count the cards. PyTorch's optimisers and Lightning's Trainer then start CUDA even
+    for work on the CPU, which fails with an old driver. So call this after that import, and before they run.
+    """
+    import torch
+
+    os.environ["PYTORCH_NVML_BASED_CUDA_CHECK"] = "0"
+    with warnings.catch_warnings(action="ignore"):  # the first call warns at length, and gpu_problem says the same
+        torch.cuda.is_available()
 
 
 @shared_context
@@ -29,7 +43,9 @@ def _training_state() -> Iterator[None]:
         restore.callback(np.random.set_state, np.random.get_state())
         import torch
 
-        restore.enter_context(torch.random.fork_rng(range(torch.cuda.device_count() * torch.cuda.is_available())))
+        use_driver_check()
+        gpus = torch.cuda.device_count() if torch.cuda.is_available() else 0
+        restore.enter_context(torch.random.fork_rng(range(gpus)))
         restore.callback(torch.set_num_threads, torch.get_num_threads())
         restore.callback(torch.set_default_dtype, torch.get_default_dtype())
         torch.set_default_dtype(torch.float32)

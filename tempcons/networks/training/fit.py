@@ -20,6 +20,7 @@ from pytorch_lightning.plugins.environments import LightningEnvironment
 from pytorch_lightning.strategies import Strategy
 
 from tempcons.base.cache import CHECKPOINT
+from tempcons.base.runtime.process_state import use_driver_check
 from tempcons.base.settings.components import TARGET, Component
 from tempcons.errors import ConfigError
 from tempcons.networks.image_generator import ImageGenerator
@@ -32,6 +33,7 @@ from tempcons.networks.training.callbacks import (
     restore_best,
 )
 from tempcons.networks.training.processes import SpawnedDDP, relay_messages
+from tempcons.networks.training.ranks import as_rank_zero
 from tempcons.networks.training.settings import TrainerConfig
 
 log = logging.getLogger(__name__)
@@ -72,7 +74,7 @@ def fit(
         KeyboardInterrupt: stopped by the user; the checkpoint is kept.
     """
     checkpoint, phase = folder / LAST_CHECKPOINT, name.split()[0]
-    with warnings.catch_warnings(), preserve_determinism():
+    with warnings.catch_warnings(), preserve_determinism(), as_rank_zero():
         for message in IGNORED_WARNINGS:
             warnings.filterwarnings("ignore", message=message)
         users_callbacks = build_callbacks(trainer, folder, phase)
@@ -104,6 +106,7 @@ def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), 
     Raises:
         ConfigError: an argument is wrong.
     """
+    use_driver_check()
     if config.arguments.get("deterministic") is True and config.uses_gpu:
         finding = "trainer.deterministic=true can't train on a GPU, where the gradient of a warp isn't deterministic"
         raise ConfigError("config", finding, "set +trainer.deterministic=warn")
@@ -148,7 +151,7 @@ def _strategy(config: TrainerConfig) -> Strategy | str:
     """Return the Lightning strategy: one process per device."""
     if config.device_count == 1:
         return "auto"
-    gpus = 0 if config.accelerator == "cpu" else torch.cuda.device_count()
+    gpus = torch.cuda.device_count() if config.uses_gpu else 0
     if gpus and config.devices > gpus:
         raise ConfigError("config", f"trainer.devices = {config.devices}, but there are {gpus} GPUs", "set it lower")
     return SpawnedDDP(IGNORED_WARNINGS)

@@ -3,26 +3,30 @@
 import os
 import re
 import shlex
-import subprocess
 import sys
 import warnings
-from contextlib import suppress
 from pathlib import Path
 
 import torch
 
 from tempcons.base.runtime.machine import NO_GPUS
+from tempcons.base.runtime.process_state import use_driver_check
+from tempcons.base.runtime.torch_builds import (
+    BUILDS,
+    DEFAULT_BUILD,
+    builds_for,
+    has_nvidia_card,
+    query_driver,
+    runnable_build,
+)
 
-PCI_DEVICES = Path("/sys/bus/pci/devices")  # Linux lists the graphics cards here
-NVIDIA_VENDOR, DISPLAY_CLASS = "0x10de", "0x03"
-# PyTorch's builds, the preferred first: the oldest driver that runs each, and the compute capabilities it has code for.
-BUILDS = {"cu130": (580, range(75, 130)), "cu126": (525, range(50, 100))}
+AMPERE = 8  # the first major compute capability for which cuDNN has bfloat16
 
 
 def gpu_problem() -> str | None:
     """Return the reason why the first GPU can't be used, or None if it can."""
-    with warnings.catch_warnings():  # PyTorch warns of the same problems at length
-        warnings.simplefilter("ignore")
+    use_driver_check()
+    with warnings.catch_warnings(action="ignore"):  # PyTorch warns of the same problems at length
         if not torch.cuda.is_available():
             if torch.cuda.device_count():
                 return f"the GPU's driver can't run CUDA {torch.version.cuda}; a newer one may"
@@ -34,6 +38,11 @@ def gpu_problem() -> str | None:
     if torch.version.cuda is None or not archs or any(supports_arch(arch, card.major, card.minor) for arch in archs):
         return None
     return f"PyTorch {torch.__version__} has no code for {card.name} (sm_{card.major}{card.minor})"
+
+
+def has_bfloat16() -> bool:
+    """Return whether the first GPU, which must be usable, has fast convolutions in bfloat16."""
+    return torch.cuda.get_device_properties(0).major >= AMPERE
 
 
 def supports_arch(arch: str, major: int, minor: int) -> bool:
@@ -49,13 +58,13 @@ def gpu_remedy() -> str | None:
     if (card := query_driver()) is None:
         if not torch.cuda.device_count() and not has_nvidia_card():
             return None
-        driver = f"install NVIDIA's driver {BUILDS['cu130'][0]} or later and restart"
+        driver = f"install NVIDIA's driver {BUILDS[DEFAULT_BUILD][0]} or later and restart"
         return f"nvidia-smi can't query the GPU: {driver}, or start the container with --gpus all"
     driver_version, capability = card
-    builds = {name: oldest for name, (oldest, capabilities) in BUILDS.items() if capability in capabilities}
+    builds = builds_for(capability)
     if not builds:
         return f"no build of PyTorch that tempcons knows has code for sm_{capability}"
-    build = next((name for name, oldest in builds.items() if oldest <= driver_version), None)
+    build = runnable_build(driver_version, capability)
     is_new_driver = build is None
     build = build or next(iter(builds))
     is_installed = (torch.version.cuda or "")[:2] == build[2:4]  # a driver runs all versions of a major one
@@ -65,30 +74,6 @@ def gpu_remedy() -> str | None:
     if is_installed:
         return "the driver suits this build: check CUDA_VISIBLE_DEVICES, or restart the machine"
     return f"to use the GPU, run: {install_command(build)}"
-
-
-def query_driver() -> tuple[int, int] | None:
-    """Return the driver's major version and the first GPU's compute capability (86 for 8.6), or None without them.
-
-    This asks ``nvidia-smi``, which works with any build of PyTorch.
-    """
-    command = ["nvidia-smi", "--query-gpu=driver_version,compute_cap", "--format=csv,noheader"]
-    try:
-        answer = subprocess.run(command, capture_output=True, encoding="utf-8", errors="replace", timeout=10).stdout
-    except (OSError, subprocess.TimeoutExpired):
-        return None
-    match = re.search(r"^(\d+)[\d.]*, (\d+)\.(\d)$", answer, re.MULTILINE)
-    return (int(match[1]), int(match[2] + match[3])) if match else None
-
-
-def has_nvidia_card() -> bool:
-    """Return whether Linux lists one of NVIDIA's GPUs, which it does without a driver too."""
-    with suppress(OSError):
-        for device in PCI_DEVICES.iterdir():
-            vendor, kind = ((device / name).read_text(encoding="utf-8") for name in ("vendor", "class"))
-            if vendor.startswith(NVIDIA_VENDOR) and kind.startswith(DISPLAY_CLASS):
-                return True
-    return False
 
 
 def install_command(build: str) -> str:

@@ -19,6 +19,7 @@ from pytorch_lightning.strategies.launchers import _MultiProcessingLauncher
 from torch import Tensor, nn
 from torch.multiprocessing.reductions import reduce_tensor
 from torch.multiprocessing.spawn import ProcessException
+from torch.utils.data import default_convert
 
 from tempcons.base.runtime.allocator import KEEPING, keep_freed_memory
 from tempcons.base.runtime.events import Event, emit, subscribe
@@ -144,6 +145,19 @@ def _reduce_by_value(tensor: Tensor) -> tuple[Any, tuple]:
 
 def _load_tensor(data: bytes) -> Tensor:
     return torch.load(io.BytesIO(data), weights_only=True)
+
+
+class _PipedBatch(dict[str, Tensor]):
+    """A batch that is pickled as NumPy's arrays, and unpickled as a plain dict of tensors."""
+
+    def __reduce__(self) -> tuple[Any, tuple]:
+        arrays = {name: values.numpy() for name, values in self.items()}
+        return default_convert, (arrays,)
+
+
+def collate_by_value(samples: list[dict[str, Tensor]]) -> dict[str, Tensor]:
+    """Stack samples in a data loader's worker. PyTorch would do so in /dev/shm, of which a container has only 64 MB."""
+    return _PipedBatch({name: torch.stack([sample[name] for sample in samples]) for name in samples[0]})
 
 
 @contextmanager

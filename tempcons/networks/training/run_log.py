@@ -16,6 +16,7 @@ from tempcons.base.runtime.events import CurvePoint, EpochPoint, Event, emit, su
 from tempcons.base.settings.components import Component
 from tempcons.networks.training.callbacks import VALIDATION_KEYS, load_epochs
 from tempcons.networks.training.logger_settings import CURVES_FILE
+from tempcons.networks.training.ranks import as_rank_zero
 
 PHASES = ("phase1", "phase2")
 Rows = Sequence[Mapping[str, float]]
@@ -37,6 +38,7 @@ class RunLog:
         self._first_steps: dict[str, float] = {}  # the step at which each phase starts on their common axis
         self._loggers: list[Logger] = []
         with ExitStack() as stack:
+            stack.enter_context(as_rank_zero())
             for component in loggers:
                 logger: Logger = component.build(Logger, save_dir=str(folder), settings=settings)
                 self._loggers.append(logger)

@@ -110,9 +110,16 @@ class TrainerConfig:
 
     @property
     def used_precision(self) -> Precision:
-        """The precision in effect. "auto" is bfloat16 only on CPUs with native support; others are far slower."""
+        """The precision in effect.
+
+        "auto" is bfloat16 only on CPUs with native support; others are far slower. A GPU that lacks it uses float32.
+        """
         import torch
 
+        from tempcons.networks.training.gpu import has_bfloat16
+
+        if self.uses_gpu and not has_bfloat16():
+            return "32-true"
         if self.precision != "auto":
             return self.precision
         return "bf16-mixed" if not self.uses_gpu and torch.cpu._is_avx512_bf16_supported() else "32-true"

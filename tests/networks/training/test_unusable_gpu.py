@@ -11,6 +11,7 @@ import pytest
 import torch
 from tiny import CPU
 
+from tempcons.base.runtime import torch_builds
 from tempcons.errors import ConfigError
 from tempcons.networks.device import pick_device
 from tempcons.networks.training import gpu
@@ -37,7 +38,7 @@ def machine(tmp_path, monkeypatch) -> Callable[..., None]:
             (tmp_path / "nvidia-smi").chmod(0o755)
         monkeypatch.setenv("PATH", str(tmp_path))
         monkeypatch.delenv("CUDA_VISIBLE_DEVICES", raising=False)
-        monkeypatch.setattr(gpu, "PCI_DEVICES", tmp_path / "pci")
+        monkeypatch.setattr(torch_builds, "PCI_DEVICES", tmp_path / "pci")
         monkeypatch.setattr(sys, "prefix", str(tmp_path / ".venv"))
         monkeypatch.setattr("torch.version.cuda", cuda)
         monkeypatch.setattr(torch.cuda, "is_available", lambda: False)
@@ -97,3 +98,23 @@ def test_the_command_suits_the_environment(tmp_path, monkeypatch):
     assert gpu.install_command("cu126").startswith(f"uv pip install --python {sys.executable} --torch-backend=cu126 ")
     (tmp_path / ".runnable").touch()
     assert gpu.install_command("cu126") == f"make setup TORCH=cu126 VENV={tmp_path}"
+
+
+@pytest.mark.parametrize(
+    ("answer", "vendor", "has_slurm", "build"),
+    [
+        ("580.65.06, 8.9", "0x10de", False, "cu130"),
+        ("580.65.06, 6.1", "0x10de", False, "cu126"),
+        ("550.54.14, 8.6", "0x10de", True, "cu126"),
+        ("515.65.01, 7.0", "0x10de", False, "cpu"),
+        (MISMATCH, "0x10de", False, "cu130"),
+        (None, "0x8086", False, "cpu"),
+        (None, "0x8086", True, "cu130"),
+    ],
+)
+def test_a_new_environment_gets_the_machines_build(machine, tmp_path, monkeypatch, answer, vendor, has_slurm, build):
+    machine(None, answer, vendor)
+    monkeypatch.setattr(sys, "platform", "linux")
+    if has_slurm:
+        (tmp_path / "sbatch").touch(0o755)
+    assert torch_builds.choose_build()[0] == build
