@@ -19,6 +19,7 @@ if TYPE_CHECKING:  # settings are checked before PyTorch is loaded
     from tempcons.networks.image_generator import ImageGenerator
 
 Domain = Literal["in", "out"]
+USUAL_FPS = 30.0  # is assumed for frames without a rate
 MOVED = "moved"  # the name of the motion step's result
 STAGES = ("direct", "phase1", "phase2", MOVED)  # the names of the renderings, in the order in which they are made
 
@@ -89,6 +90,7 @@ class EditedVideo(Rendering):
     scenes: tuple[range, ...]  # positions of each scene's frames
     masks: PartMasks | None = None  # mark the source's parts that open and close
     rarity: Tensor | None = None  # (T,) sampling weights above 0, high for a frame that few others resemble
+    fps: float = USUAL_FPS  # frames per second, which the motion step needs
     has_gaps: bool = False  # the frames are a selection, such as reference frames, and don't follow each other
 
     @property

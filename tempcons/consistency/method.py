@@ -27,7 +27,7 @@ from tempcons.consistency.checks import (
     checked_source,
 )
 from tempcons.consistency.driver import Phases
-from tempcons.consistency.edited_video import MOVED, EditedVideo, Rendering, anchor_windows
+from tempcons.consistency.edited_video import MOVED, USUAL_FPS, EditedVideo, Rendering, anchor_windows
 from tempcons.consistency.mask_images import PairMasks, load_masks
 from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, with_reduction
 from tempcons.consistency.plausibility import warn_of_mistakes
@@ -171,6 +171,7 @@ def build_method(
     source: Callable[[ImageGenerator], Tensor] | None,
     sample_codes: Sampler | None,
     frame_ids: np.ndarray | None = None,
+    fps: float = USUAL_FPS,
 ) -> Method:
     """Like :func:`set_up`, for settings that are already composed; see :func:`resolve_settings`.
 
@@ -221,6 +222,7 @@ def build_method(
         aligned=source_frames,
         windows=anchor_windows(scenes, window, None if anchor is None else ids.index(anchor)),
         scenes=scenes,
+        fps=fps,
     )
     warn_of_mistakes(video)
     phases = Phases(

@@ -5,77 +5,70 @@ source does if
 
     r_t+1 - r_t = their own flow to the next frame - the source's.
 
-Each flow is between two frames of one video, so a drawing is never matched to a photograph. The errors of the flows
-would add up, so r_t is also pulled towards 0. The warp therefore restores quick motion, and fades over time.
+The errors of the flows would add up, so r_t is also pulled towards 0. The warp therefore restores quick motion, and
+fades over time. The pull is stronger wherever the warp would bend the picture.
 """
 
-from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
+import cv2
 import numpy as np
 import torch
 from scipy.linalg import solveh_banded
 from torch import Tensor
 
-from tempcons.base.arrays import coarse_flow, fast_blur, fine_flow, luma, pixel_grid, resized, warp
+from tempcons.base.arrays import fast_blur, pixel_grid
 from tempcons.base.frames import Frames, store_frames
 from tempcons.base.resample import warp_images
 from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.edited_video import EditedVideo
+from tempcons.consistency.excess_flow import excess_flow, texture
+from tempcons.consistency.solver.pixels import mixed, weighted
 
-SIZE, GRID = 256, 64  # the largest side in px at which flow is estimated, and the one at which it is stored
-FLOW_SIGMA = 0.5  # the flow's blur, in px at GRID; a less smooth warp puts kinks into lids and irises
+SIZE = 256  # the largest side in px at which flow is estimated
+GRID = 64  # the side at which it is stored; blurs and margins are in px of this grid
+FLOW_SIGMA = 0.5  # the flow's blur; a less smooth warp puts kinks into lids and irises
 # An in-domain edit may add something that doesn't move with the skin, such as the rims of glasses. Where it may be, the
 # flow gets this blur instead.
 RIGID_SIGMA = 4.0
-BORDER_PX = 3  # the warp fades out over this many px at GRID towards the border, as nothing lies beyond it
-# The weight of r_t^2. A correction fades within about 16 frames. With more, a slow motion of the head is lost, and with
-# less, the flows' errors add up until they bend the face.
-PULL = 0.004
-# The largest root mean square of a frame's warp, as a fraction of the side. In a fast turn of the head, the flows
-# differ by far more than a wobble, and a warp that made up for all of it would bend the face.
-MAX_WARP = 0.01
-BOUND_ROUNDS = 30  # enough to meet that bound within a few percent
-ROUNDS = 2  # the flow underestimates a difference, so the frames are measured again with the warp so far
+PART_SIGMA = 1.5  # softens the masks of eyes and mouth
+BORDER_PX = 3  # the warp fades out towards the border, as nothing lies beyond it
+# The time in which a correction fades. With less, a slow motion of the head is lost. With more, errors add up.
+FADE_S = 0.5
+PART_FADE_S = 0.075  # a lasting correction of eyes or mouth would change the expression
+MAX_STRAIN = 0.22  # see :func:`strain`
+MAX_PART_STRAIN = 0.35  # with less, speech is weaker
+MAX_SHIFT = 0.02  # as a fraction of the side
+BOUND_ROUNDS = 12  # enough to meet these bounds within a few percent
+BOUND_REACH_PX = 3  # the pull grows this far around a place that exceeds them, or its own edge would strain the warp
 
 
 def fit_motion(frames: Frames, video: EditedVideo) -> Tensor:
     """Return the flows that make square frames move as their source does.
 
     Args:
-        video: gives the source, its scenes, the domain and the masks.
+        video: gives the source, its scenes and frame rate, the domain and the masks.
 
     Returns:
         (T, 2, GRID, GRID) float16, x first, in fractions of the side.
     """
-    source, side = video.aligned, min(SIZE, frames.size[0])
-    assert source is not None
-    positions = pixel_grid((GRID, GRID))
-    inside = (np.minimum(positions, GRID - 1 - positions) / BORDER_PX).clip(max=1)
-    flows = np.zeros((len(frames), GRID, GRID, 2), np.float32)
-
-    def grey(of: Frames, index: int) -> np.ndarray:
-        return resized(luma(of.take(index)), (side, side))
-
-    def step_at(index: int) -> np.ndarray:
-        pair = index, index + 1
-        moved = [warp(grey(frames, i), side * resized(flows[i], (side, side)), sharp=True) for i in pair]
-        excess = resized(_excess_flow(moved, [grey(source, i) for i in pair]), (GRID, GRID)) / side
-        return flows[index + 1] - flows[index] + inside * _smoothed(excess, video, index)
-
+    # A long clip's arrays are large, so they have half precision.
+    steps = np.zeros((len(frames), GRID, GRID, 2), np.float16)
+    flows = np.zeros_like(steps)
     indices = [index for scene in video.scenes for index in scene[:-1]]
-    for _ in range(ROUNDS):
-        steps = np.zeros_like(flows)
-        with opencv_in_one_thread():  # the flow would otherwise depend on the number of threads
-            estimates = track(in_threads(step_at, indices), "fitting the motion", len(indices))
-            for index, step in zip(indices, estimates, strict=True):
-                steps[index] = step
-        for scene in (scene for scene in video.scenes if len(scene) > 1):
-            _integrate(steps[scene.start : scene.stop - 1], flows[scene.start : scene.stop])
-        del steps
-    return torch.from_numpy(flows).half().permute(0, 3, 1, 2).contiguous()
+    with opencv_in_one_thread():  # the flow would otherwise depend on the number of threads
+        estimates = in_threads(partial(_step, frames, video), indices)
+        for index, step in zip(indices, track(estimates, "fitting the motion", len(indices)), strict=True):
+            steps[index] = step
+        for scene in video.scenes:
+            if len(scene) > 1:
+                span = slice(scene.start, scene.stop)
+                parts = [_soft_parts(video, index).astype(np.float16) for index in scene]
+                _integrate_within_bounds(steps[span][:-1], parts, video.fps, flows[span])
+    return torch.from_numpy(flows).permute(0, 3, 1, 2).contiguous()
 
 
 def move_frames(frames: Frames, flows: Tensor, path: Path | None, device: torch.device) -> Frames:
@@ -84,47 +77,89 @@ def move_frames(frames: Frames, flows: Tensor, path: Path | None, device: torch.
     return store_frames(path, (len(frames), *frames.size), images)
 
 
-def _excess_flow(pair: Sequence[np.ndarray], source_pair: Sequence[np.ndarray]) -> np.ndarray:
-    """Return the flow (S, S, 2) between two grey frames, minus the flow between their sources.
+def strain(flow: np.ndarray) -> np.ndarray:
+    """Return the Frobenius norm (G, G) of a flow's Jacobian, given the flow (G, G, 2) in fractions of the side.
 
-    It is the mean of two estimates, whose errors are unrelated. The fine one follows lips and lids, but also mistakes a
-    changing texture for motion. The coarse one does neither.
+    A stretch by 10 % has a strain of 0.1. The border, where every warp fades out, gets 0.
     """
-    (a, b), (source_a, source_b) = pair, source_pair
-    coarse = coarse_flow(source_a, source_b)
-    fine = fine_flow(source_a, source_b, coarse)
-    return (coarse_flow(a, b) - coarse + fine_flow(a, b, fine) - fine) / 2
+    down, right = np.gradient(len(flow) * flow, axis=(0, 1))
+    norm = np.sqrt((down**2 + right**2).sum(2))
+    margin = BORDER_PX + 1
+    return np.pad(norm[margin:-margin, margin:-margin], margin)
+
+
+def _step(frames: Frames, video: EditedVideo, index: int) -> np.ndarray:
+    """Return r_t+1 - r_t (GRID, GRID, 2) for the frame at an index, in fractions of the side."""
+    assert video.aligned is not None
+    side = min(SIZE, frames.size[0])
+    pair = [texture(frames.take(i), side) for i in (index, index + 1)]
+    source_pair = [texture(video.aligned.take(i), side) for i in (index, index + 1)]
+    subject = np.ones((GRID, GRID), np.float32)
+    if video.masks is not None:
+        subject = video.masks.subject([index], GRID)[0, 0].numpy()
+    excess = excess_flow(pair, source_pair, subject, _soft_parts(video, index))
+    positions = pixel_grid((GRID, GRID))
+    from_border = np.minimum(positions, GRID - 1 - positions)
+    return np.minimum(from_border / BORDER_PX, 1) * _smoothed(excess, video, index) / side
+
+
+def _soft_parts(video: EditedVideo, index: int) -> np.ndarray:
+    """Return (GRID, GRID), which is 1 at a frame's parts that open and close."""
+    if video.masks is None:
+        return np.zeros((GRID, GRID), np.float32)
+    parts = video.masks.parts([index], GRID)
+    if video.domain == "in":  # a rim would bend if the warp faded sooner inside it
+        parts = parts * (1 - video.masks.rigid([index], GRID))
+    return fast_blur(parts[0, 0].numpy(), PART_SIGMA)
 
 
 def _smoothed(flow: np.ndarray, video: EditedVideo, index: int) -> np.ndarray:
-    """Blur a flow (GRID, GRID, 2) from a frame to the next, and remove it where something covers the subject."""
-    masks, smooth = video.masks, fast_blur(flow, FLOW_SIGMA)
-    if masks is None:
-        return smooth if video.domain == "out" else fast_blur(flow, RIGID_SIGMA)
-    free, rigid, still = (
-        mask[0, 0, ..., None].numpy()
-        for mask in (masks.uncovered([index], GRID), masks.rigid([index], GRID), 1 - masks.parts([index], GRID))
-    )
-    if video.domain == "in":  # the motion of lids must not spread to a rim
-        still = (still + 1e-3).repeat(2, axis=2)
-        smooth += rigid * (fast_blur(still * flow, RIGID_SIGMA) / fast_blur(still, RIGID_SIGMA) - smooth)
-    return free * smooth
+    """Blur a frame's flow (GRID, GRID, 2), strongly where an in-domain edit may have added something rigid."""
+    if video.domain == "out":
+        return fast_blur(flow, FLOW_SIGMA)
+    if video.masks is None:
+        return fast_blur(flow, RIGID_SIGMA)
+    rigid = video.masks.rigid([index], GRID)[0, 0].numpy()
+    still = 1.001 - video.masks.parts([index], GRID)[0, 0].numpy()  # the motion of lids must not spread to a rim
+    total = fast_blur(weighted(flow, still), RIGID_SIGMA)
+    stiff = weighted(total, 1 / fast_blur(still, RIGID_SIGMA))
+    return mixed(fast_blur(flow, FLOW_SIGMA), stiff, rigid)
 
 
-def _integrate(steps: np.ndarray, flows: np.ndarray) -> None:
-    """Fill ``flows`` (T, GRID, GRID, 2) with the r that minimises |r_t+1 - r_t - steps_t|^2 + pull_t |r_t|^2.
+def _integrate_within_bounds(steps: np.ndarray, parts: list[np.ndarray], fps: float, flows: np.ndarray) -> None:
+    """Fill a scene's ``flows`` (T, GRID, GRID, 2), and raise the pull wherever they strain or shift too much.
 
-    The pull is stronger in the frames whose warp would exceed ``MAX_WARP``. Unlike scaling the warp down, this gives up
-    the slow drift first, and keeps the quick corrections.
+    Unlike scaling the warp down, this gives up the slow drift first, and keeps the quick corrections.
     """
-    pull = np.full(len(flows), PULL)
+    pulls = np.empty(flows.shape[:3], np.float32)
+    for pull, part in zip(pulls, parts, strict=True):
+        fade_s = FADE_S * (PART_FADE_S / FADE_S) ** part.astype(np.float32)
+        pull[:] = (fade_s * fps) ** -2
     for _ in range(BOUND_ROUNDS):
-        bands = np.stack([-np.ones(len(flows)), 2 + pull])
-        bands[1, [0, -1]] -= 1
-        for row in range(GRID):  # all rows at once would need several copies of the flows
-            right_side = -np.diff(steps[:, row].reshape(len(steps), -1), axis=0, prepend=0, append=0)
-            flows[:, row] = solveh_banded(bands, right_side).reshape(len(flows), GRID, 2)
-        lengths = np.sqrt(np.einsum("tyxc,tyxc->t", flows, flows)) / GRID
-        if lengths.max() <= MAX_WARP and pull.max() == PULL:
-            break
-        pull = (pull * lengths / MAX_WARP).clip(min=PULL)
+        _integrate(steps, pulls, flows)
+        for pull, flow, part in zip(pulls, flows, parts, strict=True):
+            pull *= _overshoot(flow.astype(np.float32), part)
+
+
+def _overshoot(flow: np.ndarray, parts: np.ndarray) -> np.ndarray:
+    """Return the factor (GRID, GRID) by which a flow exceeds its bounds around each place; 1 where it doesn't."""
+    max_strain = np.interp(parts, (0, 0.5), (MAX_STRAIN, MAX_PART_STRAIN))
+    shift = np.hypot(flow[..., 0], flow[..., 1])
+    ratio = np.maximum(strain(flow) / max_strain, shift / MAX_SHIFT)
+    reach = np.ones((2 * BOUND_REACH_PX + 1,) * 2, np.uint8)
+    worst_nearby = cv2.dilate(np.maximum(ratio, 1, dtype=np.float32), reach)
+    return np.exp(fast_blur(np.log(worst_nearby), BOUND_REACH_PX / 1.5))
+
+
+def _integrate(steps: np.ndarray, pulls: np.ndarray, flows: np.ndarray) -> None:
+    """Fill ``flows`` (T, GRID, GRID, 2) with the r that minimises |r_t+1 - r_t - steps_t|^2 + pulls_t |r_t|^2."""
+    # Each place has a tridiagonal system over time. Those of one row are joined; all at once would need much memory.
+    coupling = np.full((GRID, len(flows)), -1.0)
+    coupling[:, 0] = 0
+    neighbours = np.full(len(flows), 2.0)
+    neighbours[[0, -1]] = 1
+    for row in range(GRID):
+        bands = np.stack([coupling, neighbours + pulls[:, row].T])
+        right_side = -np.diff(steps[:, row].swapaxes(0, 1).astype(np.float64), axis=1, prepend=0, append=0)
+        solved = solveh_banded(bands.reshape(2, -1), right_side.reshape(-1, 2))
+        flows[:, row] = solved.reshape(GRID, -1, 2).swapaxes(0, 1)

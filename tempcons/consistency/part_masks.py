@@ -39,8 +39,8 @@ class PartMasks(ABC):
         """
 
     @abstractmethod
-    def uncovered(self, frames: Sequence[int], size: int) -> Tensor:
-        """Return (B, 1, S, S), which is 0 where something covers the subject. An edit must not follow its motion."""
+    def subject(self, frames: Sequence[int], size: int) -> Tensor:
+        """Return (B, 1, S, S), which is 1 where the subject shows. An edit must not follow a hand or the background."""
 
     @abstractmethod
     def rigid(self, frames: Sequence[int], size: int) -> Tensor:

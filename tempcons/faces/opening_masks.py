@@ -27,15 +27,15 @@ class OpeningMasks(PartMasks):
     """Ellipses around the eyes and the mouth. The source's mesh tells where one of them has opened or closed."""
 
     openings: Tensor  # (T, 3, 5) from :func:`~tempcons.faces.openings.measure_openings`
-    free: Tensor | None = None  # (T, G, G) is 0 where a hand or an object covers the face; None if nothing does
+    person: Tensor | None = None  # (T, G, G) is 1 where the source shows the person, uncovered; None for everywhere
 
     def cache_key(self) -> dict[str, Any]:
         """Include this file's code, because the phases use it without importing it."""
-        return {"openings": self.openings, "free": self.free, "code": hash_code(__name__)}
+        return {"openings": self.openings, "person": self.person, "code": hash_code(__name__)}
 
     def select(self, positions: Positions) -> Self:
-        free = None if self.free is None else self.free[positions]
-        return replace(self, openings=self.openings[positions], free=free)
+        person = None if self.person is None else self.person[positions]
+        return replace(self, openings=self.openings[positions], person=person)
 
     def parts(self, frames: Sequence[int], size: int) -> Tensor:
         return _covering(self.openings[list(frames)], size)
@@ -52,10 +52,10 @@ class OpeningMasks(PartMasks):
         inside = _ellipses(centres, radii, size)
         return 1 - (changed[..., None, None] * inside).amax(1, keepdim=True)
 
-    def uncovered(self, frames: Sequence[int], size: int) -> Tensor:
-        if self.free is None:
+    def subject(self, frames: Sequence[int], size: int) -> Tensor:
+        if self.person is None:
             return torch.ones(len(frames), 1, size, size)
-        return F.interpolate(self.free[list(frames), None], size, mode="bilinear")
+        return F.interpolate(self.person[list(frames), None], size, mode="bilinear")
 
     def rigid(self, frames: Sequence[int], size: int) -> Tensor:
         eyes = self.openings[list(frames), 1:]

@@ -96,7 +96,7 @@ class CachedPhases(Phases):
             _, flows = Phases.moved(self, frames, folder / "frames.npy")
             save_state(folder / "flows.safetensors", {"flows": flows}, {})
 
-        video = {name: getattr(self.video, name) for name in ("aligned", "scenes", "masks", "domain")}
+        video = {name: getattr(self.video, name) for name in ("aligned", "scenes", "masks", "domain", "fps")}
         folder = self.context.cache.get("motion", {"frames": frames, **video}, make)
         return Frames.open(folder / "frames.npy"), load_state(folder / "flows.safetensors")[0]["flows"]
 

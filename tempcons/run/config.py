@@ -25,6 +25,7 @@ from tempcons.editing.inversion.methods import PTI, PivotedInversion
 from tempcons.editing.parse import parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.faces.lids import WEIGHTS as EYE_LANDMARKS
+from tempcons.faces.masks.person import PERSON_WEIGHTS
 from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
 from tempcons.networks.training.logger_settings import parse_loggers
@@ -156,6 +157,8 @@ class Config:
         names = self.family.official_weights(self.inversion.encoder)
         names += [name for part in self.generated_parts for name in part.official_weights()]
         names += [FACE_MESH, EYE_LANDMARKS, *([FACE_RECOGNITION] if self.metrics.identity else [])]
+        if self.renders_every_frame and self.phase != "direct":
+            names.append(PERSON_WEIGHTS)
         names += [name for baseline in self.baselines.values() for name in baseline.official_weights()]
         names += [name for other in self.others for name in other.official_weights()]
         return list(dict.fromkeys(names))

@@ -77,7 +77,8 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
         check_folder(needed)
 
     source = None if clip is None else lambda adapted: _resized(clip, adapted)
-    method = build_method(generator, codes, raw, composed, origin, source, None, frame_ids)
+    fps = clip.fps if clip else (clip_config.fps or FOLDER_FPS) / clip_config.stride
+    method = build_method(generator, codes, raw, composed, origin, source, None, frame_ids, fps)
     cache = Cache(Path(output.cache))
 
     def cached(phases: Phases) -> Phases:
@@ -89,7 +90,6 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
         outcome = method.run(run_log, cached)
         with logged_stage("metrics and report"):
             run_log.replay_epochs({name: outcome.phases[name].folder for name in outcome.epochs}, cache.reused)
-            fps = clip.fps if clip else (clip_config.fps or FOLDER_FPS) / clip_config.stride
             report = report_of(outcome, path.stem, fps, steps=cache.records, source=str(clip.source if clip else path))
             files = write_outcome(folder, outcome, report)
         run_log.log_results(outcome.metrics, files)

@@ -16,7 +16,7 @@ from tempcons.base.frames import Frames, to_frames
 from tempcons.base.resample import render_warped, warp_images
 from tempcons.consistency.edited_video import anchor_windows
 from tempcons.consistency.metrics.quality import sharpness
-from tempcons.consistency.motion import GRID, fit_motion
+from tempcons.consistency.motion import GRID, MAX_SHIFT, fit_motion
 from tempcons.consistency.solved_residuals import calm_residuals
 from tempcons.faces.opening_masks import OpeningMasks
 from tempcons.networks.flow import FarnebackFlow
@@ -44,8 +44,8 @@ def flows_px(frames, source, **fields):
     return 256 * fit_motion(frames, video_of(frames, source, **fields)).float()
 
 
-def face_masks(free=None):
-    return OpeningMasks(torch.tensor([[MOUTH, *EYES]] * len(SWAY)), free)
+def face_masks(person=None):
+    return OpeningMasks(torch.tensor([[MOUTH, *EYES]] * len(SWAY)), person)
 
 
 def followed(images, rows=slice(60, 200), columns=slice(60, 200)):
@@ -54,18 +54,20 @@ def followed(images, rows=slice(60, 200), columns=slice(60, 200)):
     return steps @ wanted / np.square(wanted).sum()
 
 
-def test_frames_of_another_appearance_follow_the_source_except_where_a_hand_covers_it():
-    left_half = (torch.arange(GRID) < GRID / 2).float().expand(16, GRID, GRID)
+def test_frames_of_another_appearance_follow_the_source_and_not_a_hand_before_it():
+    source = swaying(SWAY).array
+    source[:, :, 160:] = swaying(-SWAY, seed=2).array[:, :, 160:]
+    uncovered = (torch.arange(GRID) < 37).float().expand(16, GRID, GRID)
     lagging = swaying(SWAY / 2, seed=1)
-    warped = warp_images(lagging.images(), flows_px(lagging, swaying(SWAY), masks=face_masks(left_half)) / 256)
+    warped = warp_images(lagging.images(), flows_px(lagging, Frames(source), masks=face_masks(uncovered)) / 256)
     assert followed(warped, columns=slice(30, 100)) == pytest.approx(1, abs=0.1)
-    assert followed(warped, columns=slice(160, 220)) == pytest.approx(0.5, abs=0.05)
+    assert followed(warped, columns=slice(170, 220)) == pytest.approx(1, abs=0.1)
 
 
 def test_a_large_lag_gives_a_small_warp_that_still_removes_the_wobble():
     wobbling = Frames(np.stack([np.roll(frame, index % 2, 0) for index, frame in enumerate(swaying(0 * SWAY).array)]))
     flows = flows_px(wobbling, swaying(2.0 * np.arange(16)))
-    assert flows.square().sum(1).mean((1, 2)).sqrt().max() < 2.8  # px; the lag reaches 15 px at both ends
+    assert flows.norm(dim=1).max() < 1.1 * 256 * MAX_SHIFT  # the lag reaches 15 px at both ends
     assert flows[:, 1, 16:48, 16:48].mean((1, 2)).diff().abs().median() == pytest.approx(1, abs=0.2)
 
 
@@ -152,7 +154,7 @@ def test_a_users_module_gets_the_moved_video_and_loads_it_again(tmp_path):
     assert result.generator(result.codes).clamp(-1, 1).equal(result.frames)
     for rows in slice(15, 40), slice(60, 85):  # the phases pad the lower side
         assert followed(result.frames, rows, slice(30, 110)) < 0.55
-        assert followed(result.moved_frames, rows, slice(30, 110)) > 0.75  # the bound of the warp is 1.4 px here
+        assert followed(result.moved_frames, rows, slice(30, 110)) > 0.75
     assert result.metrics["e_warp_lai2018"] == result.metrics["moved/e_warp_lai2018"]
     assert result.metrics["e_warp_lai2018"] < 0.5 * result.metrics["phase2/e_warp_lai2018"]
     measured = result._origin.last.frames.take(slice(None))[:, :96, :144]

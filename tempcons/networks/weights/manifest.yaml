@@ -95,7 +95,7 @@ hand-landmarks:
     - https://storage.googleapis.com/mediapipe-assets/hand_landmark_lite.tflite?generation=1661875766398729
 
 person-segmenter:
-  what: MediaPipe's mask of a person, for painted filters; 0.3 MB out of a wheel of 36 MB
+  what: MediaPipe's mask of a person, for the motion step and painted filters; 0.3 MB out of a wheel of 36 MB
   file: selfie_segmentation_landscape.tflite
   when_needed: true
   licence: Apache-2.0

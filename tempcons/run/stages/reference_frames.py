@@ -3,27 +3,21 @@
 from dataclasses import replace
 
 import numpy as np
-import torch
 
-from tempcons.base.arrays import blur
 from tempcons.compositing.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.compositing.replacement.propagation import dense_references
-from tempcons.compositing.replacement.regions import dilated, occlusion_mask
 from tempcons.compositing.settings import LayerSpec
 from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import edit
 from tempcons.faces.edited_crops import EditedCrops
-from tempcons.faces.geometry import Geometry
 from tempcons.faces.opening_masks import OpeningMasks
 from tempcons.faces.openings import measure_openings, opening_rarity
 from tempcons.networks.context import Context
 from tempcons.run.config import Config
 from tempcons.run.person import Person
+from tempcons.run.stages.person_masks import person_masks
 
 DRAFT_SPACING = 3.0  # factor on the reference frame spacing of a draft's replacement layer
-# The margin around an occluder, and the blur of that margin's edge, as fractions of the crop's side.
-HAND_MARGIN, HAND_FEATHER = 0.05, 0.03
-GRID = 64  # the side in px of the occluders' masks
 
 
 def reference_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:
@@ -59,17 +53,12 @@ def direct_edit(
     edited = edit(
         references.latents, references.inverted, edit_config, context, config.anchor, config.anchor_window, for_layer
     )
-    edited = replace(edited, domain=config.domain, has_gaps=not is_whole)
+    edited = replace(edited, domain=config.domain, fps=person.clip.fps, has_gaps=not is_whole)
     if config.phase == "direct":
         return edited
     openings = measure_openings(references.geometry)
     edited = replace(edited, rarity=opening_rarity(openings))
     if not (edit_config.domain == "out" or is_whole or replaces_face):  # it shows the source's eyes and mouth
         return edited
-    return replace(edited, masks=OpeningMasks(openings, torch.from_numpy(uncovered_masks(references.geometry))))
-
-
-def uncovered_masks(geometry: Geometry) -> np.ndarray:
-    """Return masks (T, GRID, GRID) that are 0 around a hand or an object before the face, which it must not follow."""
-    covered = (dilated(occlusion_mask(geometry, index, GRID) > 0.5, HAND_MARGIN) for index in range(len(geometry)))
-    return np.stack([blur((~mask).astype(np.float32), HAND_FEATHER * GRID) for mask in covered])
+    subject = person_masks(references.geometry, context.cache) if edited.can_follow_source else None
+    return replace(edited, masks=OpeningMasks(openings, subject))

@@ -65,6 +65,7 @@ def test_a_phase_depends_on_every_field_of_the_video(tmp_path):
         "rarity": torch.arange(1.0, FRAMES + 1),
         "flows": torch.zeros(FRAMES, 2, 4, 4),
         "has_gaps": True,
+        "fps": 60.0,
     }
     assert changes.keys() == {field.name for field in fields(EditedVideo)} - {"folder"}
 
@@ -89,6 +90,7 @@ def test_the_motion_step_depends_on_what_it_reads_of_the_video(tmp_path):
         "scenes": (range(2), range(2, FRAMES)),
         "masks": OpeningMasks(torch.zeros(FRAMES, 3, 5)),
         "domain": "out",
+        "fps": 60.0,
     }
     phases_of(edited, tiny_recipe(), tmp_path).moved(edited.frames)
     only_cached = Cache(tmp_path, dry_run=True)
