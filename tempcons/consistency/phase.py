@@ -54,7 +54,7 @@ class ConsistencyPhase(PartialCheckpointModule):
         return getattr(self.recipe, self.phase_name)
 
     def setup(self, stage: str) -> None:
-        use_driver_check()  # this may be a new process, or a user's own Trainer
+        use_driver_check()  # for a user's own Trainer
 
     def configure_callbacks(self) -> list[Callback]:
         """Add ``flow_masks`` to the Trainer's callbacks, unless they have one."""

@@ -73,6 +73,7 @@ def remove_unused(stage: Path, before: float) -> bool:
         except FileNotFoundError:  # a run has just finished it
             return False
         stage.rename(removed)  # no run ever sees half of a stage
+        stage.with_suffix(".lock").unlink(missing_ok=True)
     shutil.rmtree(removed)
     return True
 

@@ -23,6 +23,7 @@ from torch.utils.data import default_convert
 
 from tempcons.base.runtime.allocator import KEEPING, keep_freed_memory
 from tempcons.base.runtime.events import Event, emit, subscribe
+from tempcons.base.runtime.process_state import use_driver_check
 from tempcons.errors import TempconsError
 
 START_METHOD: Literal["spawn", "forkserver"] = "spawn"  # CUDA doesn't survive a fork, and Windows has no fork server
@@ -56,6 +57,7 @@ class SpawnedDDP(DDPStrategy):
         self.ignored, self.keeps_memory = ignored, KEEPING.is_set()
 
     def setup_environment(self) -> None:
+        use_driver_check()
         for message in (*self.ignored, *HARMLESS_WARNINGS):
             warnings.filterwarnings("ignore", message=message)
         for name in ("pytorch_lightning", "lightning_fabric"):
