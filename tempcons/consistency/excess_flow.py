@@ -34,7 +34,7 @@ def texture(frame: np.ndarray, side: int) -> np.ndarray:
 
 
 def excess_flow(
-    pair: Sequence[np.ndarray], source_pair: Sequence[np.ndarray], subject: np.ndarray, parts: np.ndarray
+    pair: Sequence[np.ndarray], source_pair: Sequence[np.ndarray], subject: np.ndarray, movable: np.ndarray
 ) -> np.ndarray:
     """Return the flow between two textures (S, S) minus that between their sources: (G, G, 2), in px of the textures.
 
@@ -43,7 +43,7 @@ def excess_flow(
 
     Args:
         subject: (G, G) is 1 where the source's motion counts. Other places get the result of the nearest such ones.
-        parts: (G, G) is 1 at parts that open and close. They may move unlike their surroundings.
+        movable: (G, G) is 1 at what may move unlike its surroundings, such as lips and brows.
     """
     first, second = pair
     source_first, source_second = source_pair
@@ -53,7 +53,7 @@ def excess_flow(
     fine = fine_flow(first, second, source_fine) - source_fine
     excess = resized((coarse + fine) / 2, size_of(subject))
     match = resized(_match(source_first, source_second, source_fine), size_of(subject))
-    excess = _without_outliers(excess, subject * match**2, subject * parts)
+    excess = _without_outliers(excess, subject * match**2, subject * movable)
     interior = cv2.erode(subject, np.ones((3, 3), np.uint8), iterations=OUTLINE_PX)
     continued = fill(weighted(excess, interior), interior, OUTLINE_PX)
     return mixed(continued, excess, subject)

@@ -95,9 +95,11 @@ def _step(frames: Frames, video: EditedVideo, index: int) -> np.ndarray:
     pair = [texture(frames.take(i), side) for i in (index, index + 1)]
     source_pair = [texture(video.aligned.take(i), side) for i in (index, index + 1)]
     subject = np.ones((GRID, GRID), np.float32)
+    movable = np.zeros_like(subject)
     if video.masks is not None:
         subject = video.masks.subject([index], GRID)[0, 0].numpy()
-    excess = excess_flow(pair, source_pair, subject, _soft_parts(video, index))
+        movable = _softened(video.masks.movable([index], GRID), video, index)
+    excess = excess_flow(pair, source_pair, subject, movable)
     positions = pixel_grid((GRID, GRID))
     from_border = np.minimum(positions, GRID - 1 - positions)
     return np.minimum(from_border / BORDER_PX, 1) * _smoothed(excess, video, index) / side
@@ -107,10 +109,14 @@ def _soft_parts(video: EditedVideo, index: int) -> np.ndarray:
     """Return (GRID, GRID), which is 1 at a frame's parts that open and close."""
     if video.masks is None:
         return np.zeros((GRID, GRID), np.float32)
-    parts = video.masks.parts([index], GRID)
-    if video.domain == "in":  # a rim would bend if the warp faded sooner inside it
-        parts = parts * (1 - video.masks.rigid([index], GRID))
-    return fast_blur(parts[0, 0].numpy(), PART_SIGMA)
+    return _softened(video.masks.parts([index], GRID), video, index)
+
+
+def _softened(mask: Tensor, video: EditedVideo, index: int) -> np.ndarray:
+    """Blur a frame's mask (1, 1, GRID, GRID) of parts. Those behind glasses are left out, as they would bend a rim."""
+    if video.domain == "in" and video.masks is not None:
+        mask = mask * (1 - video.masks.rigid([index], GRID))
+    return fast_blur(mask[0, 0].numpy(), PART_SIGMA)
 
 
 def _smoothed(flow: np.ndarray, video: EditedVideo, index: int) -> np.ndarray:

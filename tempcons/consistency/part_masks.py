@@ -28,6 +28,10 @@ class PartMasks(ABC):
         """Return (B, 1, S, S), which is 1 at the parts in each of these B frames."""
 
     @abstractmethod
+    def movable(self, frames: Sequence[int], size: int) -> Tensor:
+        """Return (B, 1, S, S), which is 1 at the parts, and at all else that may move unlike its surroundings."""
+
+    @abstractmethod
     def mean_parts(self, size: int) -> Tensor:
         """Return (1, 1, S, S), which is 1 where the parts are on average."""
 

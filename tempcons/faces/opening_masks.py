@@ -19,6 +19,8 @@ GAP_RAMP = 0.008, 0.02
 MARGIN = 0.03, 0.04
 # A mouth that opens also changes the nostrils and the smile lines, up to this fraction of the side above its ellipse.
 ABOVE_MOUTH = 0.1
+BROW_HEIGHT = 0.1  # above the eye
+BROW_RADII = 0.1, 0.05  # with the margin, such an ellipse holds a brow whether it is raised or lowered
 GLASSES_RADII = 0.16, 0.1  # with the margin, such an ellipse around an eye holds the rim of large glasses
 
 
@@ -39,6 +41,12 @@ class OpeningMasks(PartMasks):
 
     def parts(self, frames: Sequence[int], size: int) -> Tensor:
         return _covering(self.openings[list(frames)], size)
+
+    def movable(self, frames: Sequence[int], size: int) -> Tensor:
+        brows = self.openings[list(frames), 1:].clone()
+        brows[..., 1] -= BROW_HEIGHT
+        brows[..., 2:4] = brows.new_tensor(BROW_RADII)
+        return torch.maximum(self.parts(frames, size), _covering(brows, size))
 
     def mean_parts(self, size: int) -> Tensor:
         return _covering(self.openings.mean(0, keepdim=True), size)

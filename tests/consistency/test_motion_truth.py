@@ -114,3 +114,9 @@ def test_glasses_move_as_one_piece_with_a_slow_head():
     glasses = flows[0, 14:25, 18:46, 0]
     assert glasses.min() > 1.5
     assert np.ptp(glasses) < 0.5
+
+
+def test_a_brow_that_jumps_is_no_outlier():
+    source = [cv2.ellipse(PHOTO.copy(), (97, y), (20, 4), 0, 0, 360, (50, 50, 50), -1) for y in (54, 54, 49, 49)]
+    brow = warp_px(source, has_masks=True)[:, 13, 24, 1]
+    assert brow[2] - brow[1] > 2.5

@@ -11,13 +11,11 @@ from tempcons.base.arrays import blur, resized
 from tempcons.base.cache import Cache
 from tempcons.compositing.replacement.regions import dilated, occlusion_mask, region_mask
 from tempcons.faces.geometry import Geometry
-from tempcons.faces.masks.person import PERSON_WEIGHTS, segment_person
+from tempcons.faces.masks.person import HEIGHT, PERSON_WEIGHTS, WIDTH, segment_view
 from tempcons.networks.weights import registry
 
 GRID = 64  # the masks' side in px
 # These are fractions of the crop's side.
-EYES = np.array([0.5, 0.47])  # the point between the eyes
-VIEW_SCALE = 0.19  # less than the eyes' distance, so that the crop fills more of the segmenter's view
 HAND_MARGIN = 0.05
 FEATHER = 0.011
 
@@ -35,8 +33,9 @@ def person_masks(geometry: Geometry, cache: Cache) -> Tensor:
 
 def person_mask(geometry: Geometry, index: int) -> np.ndarray:
     """Return a mask (GRID, GRID) that is 0 on the background, and around a hand or an object before the face."""
-    crop = geometry.aligned.frames.take(index)
-    probability = segment_person(crop, EYES * len(crop), VIEW_SCALE * len(crop))
+    # The crop is stretched over the network's whole input. With padding, it takes parts of the background for a person.
+    crop = resized(geometry.aligned.frames.take(index), (HEIGHT, WIDTH))
+    probability = segment_view(crop, np.eye(2, 3))
     person = resized(probability, (GRID, GRID)) > 0.5
     person |= region_mask(geometry, index, GRID, "face")  # the segmenter may miss a drawn face
     person &= ~dilated(occlusion_mask(geometry, index, GRID) > 0.5, HAND_MARGIN)
