@@ -53,14 +53,18 @@ def test_a_saved_result_has_a_runs_files_and_loads_exactly(saved, tmp_path):
 
 @pytest.mark.parametrize(
     ("release", "name"),
-    [("7295b76", "own"), *(pytest.param(commit, "run", marks=pytest.mark.slow) for commit in ("7295b76", "247d25e"))],
+    [
+        ("7295b76", "own"),
+        *(pytest.param(commit, "run", marks=pytest.mark.slow) for commit in ("7295b76", "247d25e", "8173fcd")),
+    ],
 )
 def test_a_result_of_an_earlier_release_renders_its_frames(release, name):
     if not (folder := ROOT.parent / "shared" / "stored" / release / name).is_dir():
         pytest.skip(f"no {folder}")
     decoders = runpy.run_path(folder.parents[2] / "data" / "inputs" / "own_data" / "codes" / "decoders.py")
     result = tempcons.load(folder, decoders["Decoder"]() if name == "own" else None)
-    assert np.abs(to_frames(result.frames)[-1] - np.array(Image.open(folder / "last_frame.png"), int)).max() <= 2
+    stored = np.array(Image.open(folder / "last_frame.png"), int)
+    assert np.abs(to_frames(result.moved_frames)[-1] - stored).max() <= 2
 
 
 def test_a_result_can_be_pickled(saved):

@@ -47,6 +47,9 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
         with explain_unwritable():
             metrics = run_once(config, folder)
     except Exception as error:
+        if "logged" in read_status(folder):  # it only lacked a further log, and stays finished
+            with report_errors():
+                raise
         missing = error.names if isinstance(error, MissingWeightsError) else []
         if reason := "; ".join(filter(None, map(why_unavailable, missing))):
             log.warning("%s is skipped: %s", folder.name, reason)
@@ -107,7 +110,8 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
             else:
                 log.info("%s was finished with other loggers, logging it from the cache", folder.name)
                 destinations |= logged
-        (folder / STATUS).unlink(missing_ok=True)
+        if status.get("code") != code:
+            (folder / STATUS).unlink(missing_ok=True)
         if "project" in config.logger and not config.logger.get("group", "absent"):
             OmegaConf.update(config, "logger.group", folder.parent.name)
         name_after_settings(config, folder)

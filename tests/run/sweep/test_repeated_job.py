@@ -13,6 +13,7 @@ from tiny_family import face_clip
 from wandb_files import read_run
 
 from tempcons.consistency.generator_phase import GeneratorTunePhase
+from tempcons.errors import ConfigError
 from tempcons.networks.weights import registry
 from tempcons.run.sweep import job
 from tempcons.run.sweep.results import read_jobs
@@ -105,6 +106,11 @@ def test_a_finished_job_is_logged_from_the_cache_when_it_gets_a_logger(sweep, tm
     monkeypatch.setattr(job, "run", None)
     for mode in ("disabled", "offline"):
         assert train([*sweep, f"logger.wandb={mode}"], capsys, tmp_path).code == 0
+    monkeypatch.setattr(job, "run", Mock(side_effect=ConfigError("logger", "W&B needs an account", "log in")))
+    ended = train([*sweep, "logger.wandb=online"], capsys, tmp_path)
+    assert ended.code == 1
+    assert "needs an account" in ended.errors[0]
+    assert job.read_status(logs.parent)["state"] == "done"
 
 
 def test_one_more_job_has_a_short_name_and_the_others_show_their_values(sweep, tmp_path, capsys):
