@@ -47,7 +47,7 @@ def test_the_papers_settings():
     pivotal = config.inversion.pivotal
     assert pivotal is not None and steps_for(150, pivotal.steps, growth=1) == 200 * 150
     needed = ["alexnet", "raft-large", "raft-small", "stylegan2-ada-ffhq", "e4e-ffhq", "styleclip-eyeglasses"]
-    assert config.official_weights() == [*needed, "face-mesh", "eye-landmarks"]
+    assert config.official_weights() == [*needed, "face-mesh", "eye-landmarks", "person-segmenter"]
 
 
 @pytest.mark.parametrize(

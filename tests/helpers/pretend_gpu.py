@@ -171,6 +171,7 @@ def pretended_gpu() -> Iterator[None]:
             "empty_cache": None,
             "get_rng_state": None,
             "set_rng_state": None,
+            "get_rng_state_all": [],  # it would count the machine's real cards
         }
         found |= {"_lazy_init": None, "is_current_stream_capturing": False, "is_bf16_supported": True}
         card = SimpleNamespace(total_memory=24 << 30, major=8, minor=6, name="pretended")

@@ -118,7 +118,7 @@ class TrainerConfig:
 
         from tempcons.networks.training.gpu import has_bfloat16
 
-        if self.uses_gpu and not has_bfloat16():
+        if self.precision == "bf16-mixed" and self.uses_gpu and not has_bfloat16():
             return "32-true"
         if self.precision != "auto":
             return self.precision
