@@ -270,11 +270,16 @@ class Phases:
 
     @cached_property
     def _calm_frames(self) -> Frames:
-        generator, codes, residuals = self.video.generator, self.video.codes, self.start_residuals
-        if residuals is None:
-            return self.video.frames
-        bounded = CodeUnit.of(generator, codes).bounded(generator.to_rows(residuals) / self.recipe.alpha)
-        return self.render(codes + self.recipe.alpha * generator.from_rows(bounded))
+        return self.render_calm() if self.recipe.alpha else self.video.frames
+
+    def render_calm(self, path: Path | None = None) -> Frames:
+        """Render the calm codes, as far as ``alpha`` allows them, into a file or in memory."""
+        assert self.start_residuals is not None
+        generator = self.video.generator
+        unit = CodeUnit.of(generator, self.video.codes)
+        bounded = unit.bounded(generator.to_rows(self.start_residuals) / self.recipe.alpha)
+        codes = self.video.codes + self.recipe.alpha * generator.from_rows(bounded)
+        return render_frames(generator, codes, path, self.networks.device)
 
     def render(self, codes: Tensor, path: Path | None = None) -> Frames:
         """Render codes (T, ...) with the direct edit's generator, into a file or in memory."""

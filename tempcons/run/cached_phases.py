@@ -65,8 +65,8 @@ class CachedPhases(Phases):
         settings = asdict(replace(self.recipe, losses={}))
         return {
             **self._video_key,
-            # Only a solved target. Calm codes follow from the video, and their rounding depends on the threads.
-            "target": self.target,
+            # With calm codes, phase 2's target follows from its codes.
+            "target": self.target_for(None) if phase == "phase1" else self.target,
             "recipe": {name: value for name, value in settings.items() if name not in (*unused, *NOT_IN_KEY)},
             "losses": component_key(losses_of_phase(self.recipe, phase)),
             "curve": {"validation": self.metrics_every, "gradients": self.log_gradients},  # cached with the result
@@ -80,6 +80,14 @@ class CachedPhases(Phases):
     def solve_target(self, path: Path | None = None) -> Frames:
         settings = self.recipe.target_solver, self.recipe.target_anchor, self.recipe.target_data
         return self._frames("target", {**self._video_key, "settings": settings}, super().solve_target)
+
+    def render_calm(self, path: Path | None = None) -> Frames:
+        # The key has what the calm codes are solved from. Their own rounding depends on the number of threads.
+        depends = {name: getattr(self.video, name) for name in ("codes", "generator", "frames", "aligned", "masks")}
+        depends["windows"] = [window.frames for window in self.video.windows]
+        depends["alpha"] = self.recipe.alpha
+        depends |= self.context.family.cache_key("generator")
+        return self._frames("target", depends, super().render_calm)
 
     def render(self, codes: Tensor, path: Path | None = None) -> Frames:
         depends = {"codes": codes, "generator": self.video.generator, **self.context.family.cache_key("generator")}
