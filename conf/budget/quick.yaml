@@ -1,7 +1,7 @@
 # The fewest steps that work. Their number doesn't depend on the length of the clip.
-# A budget holds the steps of inversion=joint and recipe=tempcons. To change one value, set it there: phase2.steps=200.
+# A budget holds the steps of the inversion and of recipe=tempcons. Change a value by its own name: phase2.steps=200.
 name: quick
-inversion: {codes_steps: 26, noise_steps: 48, rough_ratio: 3.5}
+inversion: {codes_steps: 26, noise_steps: 48, rough_ratio: 3.5, mobile_pivotal_steps: 320}
 thumbnails: true
 growth: 0.0  # a clip of more than 32 frames multiplies the phases' steps by (frames / 32) ** growth
 divide_steps: true  # several devices divide the phases' steps among them
@@ -9,7 +9,7 @@ in:
   phase1: {steps: 36, patch: 1.0}  # phase 1 trains on the proxy, which a patch would hardly speed up
   phase2: {steps: 24, patch: 1.0}
 out:
-  phase1: {steps: 12, patch: 0.5}
+  phase1: {steps: 6, patch: 0.5}  # few steps suffice, because phase 1 starts at the calm codes
   phase2: {steps: 80, patch: 0.5}
 mesh:  # A layer on the mesh averages its reference frames, so they need fewer steps.
   phase1: {steps: 12}

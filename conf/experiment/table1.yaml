@@ -5,6 +5,7 @@
 # Add seed=0,1,2 to average over seeds. To use the paper's clips and networks:
 #   python train.py -m 'experiment=[table1,ravdess]'
 defaults:
+  - override /inversion: paper
   - override /compare: paper
   - override /baselines: [dvp]
 phase: both

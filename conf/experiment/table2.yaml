@@ -5,6 +5,7 @@
 # Add seed=0,1,2 to average over seeds. To use the paper's clips and networks, which adds the Latent Transformer:
 #   python train.py -m 'experiment=[table2,ravdess]'
 defaults:
+  - override /inversion: paper
   - override /compare: paper
   - override /baselines: [dvp, latent_transformer]
 phase: both

@@ -14,3 +14,8 @@ calibration:
   last_layer: 6  # 32 px; finer layers lower L_photo by blurring
   phase2_lr: 1.0e-3
   phase2_schedule: cosine
+# inversion=pti and inversion=paper use these values instead of the paper's, which need a GPU and further downloads.
+inversion:
+  encoder: encoder  # our small encoder stands in for e4e and ReStyle
+  pivotal_steps: ${oc.select:budget.inversion.mobile_pivotal_steps,320}
+  pivotal_lr: 2.0e-3

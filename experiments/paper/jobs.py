@@ -1,4 +1,4 @@
-"""The runs behind the tables of the method. All are on whole clips, and those of the paper's tables are sweeps."""
+"""The runs behind the tables of the method. Each job is a sweep on one clip."""
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
@@ -12,21 +12,28 @@ from experiments.table import Command, Job, Options, Row
 from tempcons.run.sweep.results import read_metrics
 from tempcons.video.clip import DEMO
 
-CLIPS = "elf_source", "princess_source", "ravdess_surprised"  # of RAVDESS
-EDITS = {
-    "table1": ("nada_sketch", "nada_pixar", "nada_disney_princess", "nada_elf", "nada_zombie"),
-    "table2": ("angry", "beard", "depp", "eyeglasses", "surprised"),
+# The paper's recipe and Deep Video Prior are slow, so the paper's tables use an excerpt of each clip.
+EXCERPT_FRAMES = 48
+# The first frame of each excerpt. It has speech, and a blink if the clip has one. All but the last are of RAVDESS.
+STARTS = {"elf_source": 22, "princess_source": 22, "ravdess_sad": 22, "ravdess_surprised": 28, "speaker": 50}
+# The clip of each edit. No style gets a clip whose published edit it was learned from.
+OUT_OF_DOMAIN = {
+    "nada_sketch": "speaker",
+    "nada_pixar": "ravdess_surprised",
+    "nada_disney_princess": "elf_source",
+    "nada_elf": "princess_source",
+    "nada_zombie": "ravdess_sad",
 }
-LEARNED_FROM = {"nada_disney_princess": "princess_source"}  # its examples are a published edit of this clip
-OURS_ALONE = "~compare", "baselines=[]"
-# The slower comparisons have one clip, and an edit of each domain with the experiment that has it.
-ONE_CLIP, ONE_EDIT = "ravdess_surprised", {"nada_sketch": "table1", "surprised": "table2"}
-# `recipe=paper` and Deep Video Prior are slow, so each is a job of its own.
-COMPARISONS = {"tempcons": OURS_ALONE, "paper": ("baselines=[]",), "dvp": ("~compare",)}
-RECIPES = "tempcons", "paper"
+IN_DOMAIN = {
+    "eyeglasses": "elf_source",
+    "surprised": "princess_source",
+    "angry": "speaker",
+    "beard": "ravdess_sad",
+    "depp": "ravdess_surprised",
+}
+EDITS = {"table1": OUT_OF_DOMAIN, "table2": IN_DOMAIN, "table3": OUT_OF_DOMAIN | IN_DOMAIN}
 SEEDS = range(3)
-PHASES = "latent", "generator", "both"
-# The clip of each edit in the manual's main tables. The recipe was tuned on the first three.
+# The clip of each edit in the table of the default inversion. The recipe was tuned on the first three.
 CASES = {
     "nada_sketch": DEMO,
     "nada_zombie": "ravdess_sad",
@@ -78,28 +85,11 @@ def sweep_job(options: Options, name: str, clip: str, settings: Sequence[str], *
 
 
 def edit_jobs(experiment: str, options: Options) -> Iterator[Job]:
-    """Table 1 or 2: every edit on every clip, with our recipe and the controls."""
-    for seed in range(options.repeats):
-        for edit in EDITS[experiment]:
-            settings = f"experiment={experiment}", f"edit={edit}", f"seed={seed}", *OURS_ALONE
-            for clip in CLIPS:
-                if clip != LEARNED_FROM.get(edit):
-                    yield sweep_job(options, f"{edit}-{clip}-{seed}", clip, settings)
-
-
-def comparison_jobs(options: Options) -> Iterator[Job]:
-    """An edit of Tables 1 and 2 with each of the ``COMPARISONS``."""
-    for name, others in COMPARISONS.items():
-        for edit, experiment in ONE_EDIT.items():
-            settings = f"experiment={experiment}", f"edit={edit}", *others
-            yield sweep_job(options, f"{edit}-{name}", ONE_CLIP, settings)
-
-
-def ablation_jobs(options: Options) -> Iterator[Job]:
-    """Table 3: each phase alone and both, under either recipe."""
-    for recipe, phase, edit in product(RECIPES, PHASES, ONE_EDIT):
-        settings = "experiment=table3", f"edit={edit}", f"recipe={recipe}", f"phase={phase}", "metrics.controls=false"
-        yield sweep_job(options, f"{edit}-{recipe}-{phase}", ONE_CLIP, settings, recipe=recipe)
+    """One of the paper's tables: each of its edits on the excerpt of one clip."""
+    for seed, (edit, clip) in product(range(options.repeats), EDITS[experiment].items()):
+        settings = [f"experiment={experiment}", f"edit={edit}", f"seed={seed}"]
+        settings += [f"clip.start={STARTS[clip]}", f"clip.num_frames={EXCERPT_FRAMES}"]
+        yield sweep_job(options, f"{edit}-{seed}", clip, settings)
 
 
 def case_jobs(cases: Mapping[str, str], settings: Sequence[str], options: Options) -> Iterator[Job]:

@@ -1,7 +1,7 @@
 """Formats the tables of the method, next to the paper's published figures."""
 
 import shlex
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
 from itertools import product
@@ -30,8 +30,19 @@ METHODS = {
     "phase2": "after phase 2",
     MOVED: "**tempcons**",
 }
-# Every job of the comparison also measures our recipe and the controls. The table takes only these rows from it.
-SHOWN = {"tempcons": list(METHODS), "paper": ["recipe_paper"], "dvp": ["dvp"]}
+# The rows of Tables 1 and 2. The first four have no motion step, and the others all have it.
+COMPARED = {
+    "direct": "direct edit",
+    "dvp": "Deep Video Prior",
+    "recipe_paper": "`recipe=paper`",
+    "phase2": "our phases",
+    WARP: "direct edit + motion step",
+    "smoothed_codes": "control: smoothed codes + motion step",
+    MOVED: "**tempcons**: our phases + motion step",
+}
+PUBLISHED_AS = {"dvp": "dvp", "recipe_paper": "ours"}  # the names of two methods in the paper's tables
+DOMAINS = {"out": "out-of-domain", "in": "in-domain"}
+PHASE_TITLES = {"latent": "phase 1 alone", "generator": "phase 2 alone", "both": "both phases"}
 FLOWS = {"e_warp": "E_warp, DIS", "e_warp_2": "E_warp, Farneback"}
 ERRORS = FLOWS | {"e_warp_lai2018": "E_lai", "e_long": "E_long"}
 KEPT = {"followed": "followed", "sharpness": "sharpness", "coarse_detail": "coarse detail"}
@@ -80,48 +91,48 @@ def method_cells(runs: pd.DataFrame) -> Row:
     )
 
 
-def methods_of(rows: pd.DataFrame) -> dict[str, Row]:
-    """Format a row for each of the measured ``METHODS``."""
-    return {
-        title: method_cells(rows[rows.method == name]) for name, title in METHODS.items() if name in set(rows.method)
-    }
-
-
-def published_change(table: str, row: str, method: str) -> tuple[str, str]:
+def published_cells(table: str, row: str, method: str) -> Row:
     """Format the paper's change of E_warp from its direct edit, and its LPIPS."""
     figures = PUBLISHED.loc[table].loc[row]
-    return f"{100 * (figures.e_warp[method] / figures.e_warp['direct'] - 1):+.0f} %", f"{figures.lpips[method]:.3f}"
+    change = figures.e_warp[method] / figures.e_warp["direct"] - 1
+    return {"published E_warp": f"{100 * change:+.0f} %", "published LPIPS": f"{figures.lpips[method]:.3f}"}
+
+
+def mean_cells(runs: pd.DataFrame) -> Row:
+    """Format the means of one method's runs. The paper's tables have means too."""
+    means = runs.mean(numeric_only=True).to_frame().T.assign(method=runs.method.iloc[0])
+    return method_cells(means.drop(columns="coarse_detail")) | {"blinks": spread(means.blinks, 2)}
+
+
+def error_and_distance(runs: pd.DataFrame) -> str:
+    """Format the change of E_warp and LPIPS as one cell."""
+    return f"{error_cell(runs, 'e_warp')}, {spread(runs.lpips, 3)}"
 
 
 def edits_table(number: str, rows: pd.DataFrame) -> str:
-    """Format Table 1 or 2: each method over all runs, and then our recipe on each edit."""
+    """Format Table 1 or 2: the mean of each method, and then each edit."""
     rows = with_changes(rows)
-    cells = methods_of(rows)
-    for method, title in ("ours", "published: the paper"), ("dvp", "published: Deep Video Prior"):
-        cells[title] = dict(zip((FLOWS["e_warp"], "LPIPS"), published_change(number, "average", method), strict=True))
-    edits = {f"`{edit}`": method_cells(runs) for edit, runs in rows[rows.is_result].groupby("edit")}
-    return f"{markdown(f'{rows.job.nunique()} runs', cells)}\n\n{markdown('tempcons, by edit', edits)}"
-
-
-def comparison_table(rows: pd.DataFrame) -> str:
-    """Format each method on one edit of each domain."""
-    rows, cells = with_shared_start(rows), dict[str, Row]()
-    shown = rows[[method in SHOWN[job.rpartition("-")[2]] for job, method in zip(rows.job, rows.method, strict=True)]]
-    for edit, runs in shown.groupby("edit"):
-        cells |= {f"`{edit}`: {title}": row for title, row in methods_of(runs).items()}
-    return markdown("edit: method", cells)
+    means = {title: mean_cells(rows[rows.method == method]) for method, title in COMPARED.items()}
+    for method, published in PUBLISHED_AS.items():
+        means[COMPARED[method]] |= published_cells(number, "average", published)
+    edits = {}
+    for (edit, clip), runs in rows.groupby(["edit", "clip"]):
+        cells = {METHODS[name]: error_and_distance(runs[runs.method == name]) for name in (*PUBLISHED_AS, MOVED)}
+        edits[f"`{edit}`, `{clip}`"] = cells
+    title = f"mean of {rows.edit.nunique()} edits"
+    return f"{markdown(title, means)}\n\n{markdown('E_warp, LPIPS', edits)}"
 
 
 def ablation_table(rows: pd.DataFrame) -> str:
-    """Format Table 3. A recipe or phase that an edit still lacks gets dashes."""
-    rows, cells = with_shared_start(rows), {}
-    for (edit, domain), runs in rows.groupby(["edit", "domain"]):
-        for recipe, phase in product(jobs.RECIPES, jobs.PHASES):
-            published = " / ".join(published_change("3", str(domain), phase)) if recipe == "paper" else None
-            run = runs[(runs.recipe == recipe) & (runs.phase == phase) & runs.is_result]
-            row = method_cells(run) if len(run) else {}
-            cells[f"`{edit}`, `{recipe}`, `{phase}`"] = row | {"published E_warp / LPIPS": published}
-    return markdown("edit, recipe, phase", cells)
+    """Format Table 3: the mean of each phase alone and of both, for each domain that has been measured."""
+    results = with_shared_start(rows).query("is_result")
+    cells = {}
+    for domain, phase in product(DOMAINS, PHASE_TITLES):
+        runs = results[(results.domain == domain) & (results.phase == phase)]
+        if len(runs):
+            title = f"{DOMAINS[domain]}, {PHASE_TITLES[phase]}"
+            cells[title] = {"edits": runs.edit.nunique()} | mean_cells(runs) | published_cells("3", domain, phase)
+    return markdown("`recipe=paper`", cells)
 
 
 def median_cells(runs: pd.DataFrame) -> Row:
@@ -195,19 +206,16 @@ def of_cases(name: str, cases: Mapping[str, str], *settings: str) -> Table:
     )
 
 
-OURS_ALONE = " ".join(f"'{setting}'" for setting in jobs.OURS_ALONE)
+def of_paper(name: str, format_rows: Callable[[pd.DataFrame], str]) -> Table:
+    """Return one of the paper's tables."""
+    settings = f"experiment={name} edit=EDIT clip.start=START clip.num_frames={jobs.EXCERPT_FRAMES}"
+    return Table(name, partial(jobs.edit_jobs, name), format_rows, command(settings))
+
+
 ON_REQUEST = (
-    *(
-        Table(
-            name,
-            partial(jobs.edit_jobs, name),
-            partial(edits_table, name[-1]),
-            command(f"experiment={name}", OURS_ALONE),
-        )
-        for name in jobs.EDITS
-    ),
-    Table("comparison", jobs.comparison_jobs, comparison_table, command("experiment=table1|table2 edit=EDIT")),
-    Table("table3", jobs.ablation_jobs, ablation_table, command("experiment=table3 recipe=tempcons,paper")),
+    of_paper("table1", partial(edits_table, "1")),
+    of_paper("table2", partial(edits_table, "2")),
+    of_paper("table3", ablation_table),
     Table("parts", jobs.part_jobs, parts_table, " ".join(["python train.py -m", *jobs.SKETCH, "seed=0,1,2 SETTINGS"])),
     of_cases("styles", jobs.STYLE_CLIPS, "metrics=all"),
 )

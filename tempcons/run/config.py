@@ -197,7 +197,7 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], origin: Origin) -> Con
     domain = choose_domain(raw.get("domain"), edit.domain, origin)
     raw = raw | {"domain": domain, "edit": raw["edit"] | {"recipes": edit.recipes}}
     recipes, on_mesh = (resolve_recipes(raw, RECIPE, (edit.name, family.name), mesh) for mesh in (False, True))
-    composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], composed["budget"], catalogue)}
+    composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], composed, catalogue)}
     values = {name: value for name, value in composed.items() if name not in CONVERTED}
     values |= {
         "family": family,
@@ -219,18 +219,19 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], origin: Origin) -> Con
 
 
 def with_pivots(
-    inversion: dict[str, Any] | str, budget: dict[str, Any], catalogue: Catalogue, where: str = "inversion"
+    inversion: dict[str, Any] | str, settings: dict[str, Any], catalogue: Catalogue, where: str = "inversion"
 ) -> dict[str, Any]:
     """Replace the name of an option, for an inversion or the ``pivot`` of ours, by that option's settings."""
     if isinstance(inversion, str):
         if inversion not in (known := catalogue.names("inversion")):
             raise ConfigError("config", f"{where} = {inversion!r}", near_names(inversion, known))
-        option = OmegaConf.create({"budget": budget, "inversion": catalogue.load("inversion", inversion)})
+        read_by_options = {name: settings[name] for name in ("budget", "family")}
+        option = OmegaConf.create(read_by_options | {"inversion": catalogue.load("inversion", inversion)})
         inversion = plain_values(option)["inversion"]
         assert isinstance(inversion, dict)
         make_importable((component.target for component in components_in(inversion)), catalogue.folders)
     if "pivot" in inversion and _is_pivoted(inversion, where):
-        return inversion | {"pivot": with_pivots(inversion["pivot"], budget, catalogue, f"{where}.pivot")}
+        return inversion | {"pivot": with_pivots(inversion["pivot"], settings, catalogue, f"{where}.pivot")}
     return inversion
 
 

@@ -16,7 +16,7 @@ from tempcons.errors import ConfigError, near_names
 # A whole value, and not a word of a text prompt or of a path.
 ONE_CHOICE = r"(?:(?<![\w ./\\-])|(?<=, ))\w+(?![\w ./\\-])"
 OVERRIDE = re.compile(r"(?P<prefix>[+~]*)(?P<name>[^=]*)(?P<value>.*)", re.DOTALL)
-CHOOSES_FAMILY = re.compile(r"\+*(family|family\.name|experiment|local)=")
+CHOOSES_INVERSION = re.compile(r"\+*(inversion|inversion\._target_|family|experiment|local)=")
 OUR_TARGETS = {*old.EDITORS.values(), *old.INVERSIONS.values(), *old.FLOWS.values()}
 FLOW_SETTINGS = ("flow", "measuring_flow", "second_flow")
 
@@ -33,7 +33,8 @@ def renew(arguments: Iterable[str], flags: Sequence[str] = ()) -> list[str]:
     """
     typed = list(arguments)
     renamed = list(map(_renamed, typed))
-    if any(re.match(r"\+*inversion(=.*\bpti\b|\.pivotal\.)", a) for a in renamed) and _is_mobile([*renamed, *flags]):
+    sets_pivotal = any(re.match(r"\+*inversion\.pivotal\.", argument) for argument in renamed)
+    if sets_pivotal and _inverts_jointly([*renamed, *flags]):
         renamed = list(map(_as_learned_noise, renamed))
     for before, after in zip(typed, renamed, strict=True):
         if after != before:
@@ -52,17 +53,18 @@ def _renamed(argument: str) -> str:
     return prefix + name + re.sub(ONE_CHOICE, lambda word: choices.get(word[0], word[0]), value)
 
 
-def _is_mobile(arguments: Sequence[str]) -> bool:
-    """Whether the family that the arguments compose is named mobile, in every job of a sweep."""
+def _inverts_jointly(arguments: Sequence[str]) -> bool:
+    """Whether the arguments compose the joint inversion, in every job of a sweep."""
     from hydra.errors import HydraException
 
     from tempcons.base.settings.hydra_internals import compose_privately
 
-    chosen = [argument.partition("=") for argument in arguments if CHOOSES_FAMILY.match(argument)]
+    chosen = [argument.partition("=") for argument in arguments if CHOOSES_INVERSION.match(argument)]
     jobs = product(*([f"{name}={value}" for value in re.split(r",(?![^[]*\])", values)] for name, _, values in chosen))
     search_path = Catalogue(folders_in(arguments)).search_path
     try:
-        return all(compose_privately("config", [*search_path, *job]).family.name == "mobile" for job in jobs)
+        inversions = (compose_privately("config", [*search_path, *job]).inversion for job in jobs)
+        return all("noise" in inversion and inversion.get(TARGET) != old.INVERSIONS["pti"] for inversion in inversions)
     except HydraException:  # the run reports it
         return False
 
@@ -71,7 +73,7 @@ def _as_learned_noise(argument: str) -> str:
     if match := re.fullmatch(r"(\+*)inversion\.pivotal\.(\w+)(=.*)", argument):
         name = old.LEARNED_NOISE.get(match[2])
         return f"{match[1] and '++'}inversion.noise.{name}{match[3]}" if name else ""
-    return re.sub(r"\bpti\b", "joint", argument) if argument.startswith("inversion=") else argument
+    return argument
 
 
 def _is_former_key(argument: str) -> bool:
@@ -94,6 +96,7 @@ def migrate(values: dict[str, Any]) -> dict[str, Any]:
         ConfigError: an unknown ``kind``.
     """
     values = with_current_targets(values)
+    was_joint = _is_joint_named_pti(values["inversion"])
     values = without_gone(values) | {"edit": migrate_edit(values["edit"])}
     family = values["family"]
     if "recipes" not in family and family.get("name") == "ffhq":  # what the name alone used to select
@@ -103,7 +106,16 @@ def migrate(values: dict[str, Any]) -> dict[str, Any]:
         if isinstance(flow := family.get(name), dict) and ("kind" in flow or TARGET not in flow):
             family[name] = _with_target({"kind": "dis"} | flow, old.FLOWS, f"family.{name}")
             family[name] |= {} if flow.get("kind", "").startswith("raft") else {"weights": None, "updates": None}
-    return values | {"inversion": _migrate_inversion(values["inversion"], family.get("name"))}
+    if was_joint:
+        _tell("the inversion that fits noise maps is inversion=joint now")
+    return values | {"inversion": "joint" if was_joint else _migrate_inversion(values["inversion"])}
+
+
+def _is_joint_named_pti(inversion: dict[str, Any]) -> bool:
+    """Whether a file comes from a release in which the joint inversion had the name pti."""
+    if TARGET in inversion or inversion.get("name") != "pti":
+        return False
+    return bool((inversion.get("pivotal") or {}).get("noise_sizes"))
 
 
 def with_current_targets(values: Any) -> Any:
@@ -154,15 +166,16 @@ def _with_target(values: dict[str, Any], targets: dict[str, str], where: str) ->
     return {name: value for name, value in values.items() if name != "kind"} | {TARGET: targets[kind]}
 
 
-def _migrate_inversion(values: dict[str, Any], family: str) -> dict[str, Any] | str:
+def _migrate_inversion(values: dict[str, Any]) -> dict[str, Any] | str:
     """Return the settings of the method that ``name`` and the present sections stood for, or an option's name."""
     names = {old.INVERSIONS[name]: name for name in ("joint", "pti")}
     name = values.get("name", names.get(values.get(TARGET, ""))) if _is_ours(values) else None
     if name is None:
         return values
-    if name == "pti" and family == "mobile":
-        _tell("inversion=pti needs family=ffhq now; inversion=joint takes its place")
-        return "joint"
+    if name == "pti" and "pivotal" not in values:
+        if values.get("pivot", "encoder") != "encoder":
+            raise ConfigError("config", "PTI has no settings inversion.pivotal", "start from inversion=pti")
+        return "pti"  # only the method was named, so its option gives the settings
     method = values.get("pivot", "encoder") if name in names.values() else name
     if method == "optimization" and "projection" in values:
         method = {TARGET: old.INVERSIONS[method], "projection": values["projection"]}

@@ -52,9 +52,11 @@ CHOICES = {
 }
 # Switches that were numbers. Any number above 0 turns them on.
 COUNTS = ("residual_motion",)
-# On family=mobile, inversion=joint used to be called pti. These of its ``pivotal`` settings are ``noise`` settings now.
+# The joint inversion had a section ``pivotal``. These of its settings are in the section ``noise`` now.
 LEARNED_NOISE = {name: name for name in ("finest_ratio", "finest_size", "lambda_l2", "lambda_lpips", "steps")}
 LEARNED_NOISE |= {f"noise_{name}": name for name in ("changes", "lr", "sizes")}
+# A saved run without any of these settings comes from a release in which family=mobile ran "joint" for "pti".
+SINCE_MOBILE_PTI = {"family.inversion.encoder", "budget.inversion.mobile_pivotal_steps"}
 # The ``kind`` of an edit, and the class that it stands for.
 EDITORS = {
     kind: f"tempcons.editing.editors.{name}"

@@ -55,6 +55,15 @@ class Calibration:
 
 
 @dataclass(frozen=True)
+class InversionDefaults:
+    """Values that ``inversion=pti`` and ``inversion=paper`` use instead of the paper's."""
+
+    encoder: str  # the network that stands in for e4e and ReStyle
+    pivotal_steps: int
+    pivotal_lr: float
+
+
+@dataclass(frozen=True)
 class FamilyConfig:
     """Settings of a family: a generator, and the flow networks that suit its images."""
 
@@ -68,6 +77,7 @@ class FamilyConfig:
     second_flow: FlowConfig | None  # the flow of an optional second column of warping errors
     needs_gpu: bool = False  # a run without a GPU must say ``trainer=cpu``
     calibration: Calibration | None = None  # None: recipe=paper uses the paper's values
+    inversion: InversionDefaults | None = None  # None: the paper's inversions use the paper's encoders and values
     recipes: dict[str, dict[str, Any]] = field(default_factory=dict)  # values that each recipe takes for this family
 
     def __post_init__(self) -> None:

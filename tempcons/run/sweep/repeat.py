@@ -16,10 +16,11 @@ from hydra.core.override_parser.types import Quote, QuotedString
 from omegaconf import OmegaConf
 
 from tempcons.base.settings.cli import SWEEP_FLAGS, compose_overrides
+from tempcons.base.settings.components import TARGET
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.migration import is_gone, renew, with_current_targets
-from tempcons.base.settings.old_names import CHOICES, NOT_RESTORED
+from tempcons.base.settings.old_names import CHOICES, INVERSIONS, NOT_RESTORED, SINCE_MOBILE_PTI
 from tempcons.base.settings.per_person import SHARED
 from tempcons.base.settings.quoting import FILES, quoted
 from tempcons.base.settings.saved_run import SavedRun, find_saved_config, load_saved_run
@@ -84,7 +85,7 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
         typed = [argument for argument in typed if argument != "edit=words"]  # another text for the same edit
     changed = [setting_name(argument) for argument in typed]
 
-    overrides = renew(saved.overrides)
+    overrides = renew(_overrides_that_ran(saved))
     before = _first_job(overrides, saved)
     if choices := _changed_choices(saved, overrides, before["hydra"]["runtime"]["choices"]):
         overrides = [*choices, *overrides]
@@ -129,10 +130,27 @@ def _changed_choices(saved: SavedRun, overrides: Sequence[str], today: dict[str,
 
 def _replaced_groups(saved: SavedRun) -> list[str]:
     """Return the settings of networks and methods that have been replaced; their values don't suit the successors."""
-    family, inversion = (saved.values.get(group, {}).get("name") for group in ("family", "inversion"))
+    family = saved.values.get("family", {}).get("name")
     if family in CHOICES["family"]:
         return ["family", "inversion", f"edit.{family}"]
-    return ["inversion"] if inversion == "pti" and family == "mobile" else []
+    return ["inversion"] if _ran_joint_for_pti(saved) else []
+
+
+def _ran_joint_for_pti(saved: SavedRun) -> bool:
+    """Whether the settings name PTI, and come from a release that ran the joint inversion in its place."""
+    inversion = with_current_targets(saved.values.get("inversion", {}))
+    names_pti = inversion.get("name") == "pti" or inversion.get(TARGET) == INVERSIONS["pti"]
+    family = saved.values.get("family", {}).get("name")
+    is_mobile = CHOICES["family"].get(family, family) == "mobile"
+    return names_pti and is_mobile and SINCE_MOBILE_PTI.isdisjoint(flattened(saved.values))
+
+
+def _overrides_that_ran(saved: SavedRun) -> list[str]:
+    if not _ran_joint_for_pti(saved) or "inversion" in swept_settings(saved.overrides):
+        return saved.overrides
+    choosing = ("inversion", "inversion.name", f"inversion.{TARGET}")
+    others = [override for override in saved.overrides if setting_name(override) not in choosing]
+    return ["inversion=joint", *others]
 
 
 def _differences(wanted: dict[str, Any], actual: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, str]]:
