@@ -17,6 +17,8 @@ FOLDERS = {
 }
 SCRIPTS = {name: f"{folder}/{name}" for folder, names in FOLDERS.items() for name in names.split()}
 SCRIPTS |= {f"judge_{name}": f"benchmarks/judges/{name}" for name in ("edits", "prompts", "styles", "words")}
+# Tables of ``make figures``, and those that have their rows now.
+FORMER_TABLES = {"comparison": ("table1", "table2")}
 
 
 class OldNameFinder(MetaPathFinder):

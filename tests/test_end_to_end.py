@@ -291,7 +291,7 @@ def test_controls_do_not_change_the_result(base):
     computed = {step["step"] for step in read(folder, "manifest.json")["steps"] if not step["reused"]}
     assert computed == {"controls", "metrics"}
     assert read(folder, "metrics.json")["controls"]["target_alone"]["distance"] > 0  # reference frames have a target
-    assert read(folder, "metrics.json") | {"controls": {}} == plain
+    assert read(folder, "metrics.json") | {"controls": plain["controls"]} == plain
 
 
 def test_other_recipes_and_methods_are_measured_too(base):

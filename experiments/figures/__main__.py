@@ -1,7 +1,7 @@
 """Measure the manual's tables at the checked-out commit, and write them into its pages.
 
     python -m experiments.figures CLIPS                      all tables of the manual; takes hours
-    python -m experiments.figures CLIPS edits table3         only these; one that the manual lacks is printed
+    python -m experiments.figures CLIPS edits styles         only these; one that the manual lacks is printed
     python -m experiments.figures CLIPS --missing            only the rows that no commit has measured
     python -m experiments.figures                            measure nothing; write the pages from the raw files
 
@@ -17,6 +17,7 @@ from experiments.figures.measure import Measurement
 from experiments.figures.pages import fill_pages
 from experiments.figures.raw import RAW, describe_machine, measured_commit
 from experiments.folders import ROOT
+from experiments.old_names import FORMER_TABLES
 from experiments.table import Options
 from tempcons.base.settings.cli import report_errors
 from tempcons.errors import ConfigError, near_names
@@ -34,8 +35,10 @@ def main() -> None:
     parser.add_argument("--out", type=Path, default=Path("outputs/figures"), help="default outputs/figures")
     parser.add_argument("--against", metavar="COMMIT", help="also time this commit's runs; see the logs in runs/")
     arguments = parser.parse_intermixed_args()
-    for name in set(arguments.tables) - set(TABLES):
-        raise ConfigError("figures", f"no table {name!r}", near_names(name, TABLES))
+    arguments.tables = [current for name in arguments.tables for current in FORMER_TABLES.get(name, [name])]
+    for name in arguments.tables:
+        if name not in TABLES:
+            raise ConfigError("figures", f"no table {name!r}", near_names(name, TABLES))
     if arguments.clips:
         commit, out = measured_commit(ROOT), arguments.out.absolute()
         options = Options(arguments.clips, out / "cache", REPEATS[arguments.scale], arguments.against)

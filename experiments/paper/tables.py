@@ -11,9 +11,8 @@ import pandas as pd
 from experiments.benchmarks.delivered import FLICKER, OTHERS, delivered_cells
 from experiments.paper import jobs
 from experiments.table import Row, Table, markdown
-from tempcons.consistency.edited_video import MOVED
+from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
 from tempcons.errors import InputError
-from tempcons.run.baselines.control_names import SOURCE, WARP
 from tempcons.run.sweep.tables import PAPER
 
 PUBLISHED = PAPER.set_index(["table", "row", "method"]).sort_index()

@@ -26,7 +26,7 @@ from tempcons.consistency.curves import (
     validation_metrics,
     validation_point,
 )
-from tempcons.consistency.edited_video import MOVED, EditedVideo, Rendering
+from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.latent_phase import LatentMLPPhase, build_mapper
@@ -38,6 +38,7 @@ from tempcons.consistency.phase import ConsistencyPhase
 from tempcons.consistency.settings import PHASES, PhaseSettings, Recipe
 from tempcons.consistency.sharpness_guard import GuardOutcome, last_sharp_state, report_blur
 from tempcons.consistency.solved_residuals import RIDGE_SCALE, calm_residuals, solve_residuals
+from tempcons.consistency.stage_names import MOVED
 from tempcons.consistency.step_size import CodeUnit
 from tempcons.consistency.target import target_frames
 from tempcons.consistency.validation import MONITORED
@@ -246,6 +247,15 @@ class Phases:
     def is_calm(self) -> bool:
         """Whether phase 1 starts at the calm codes. They lack some motion, so the motion step must be possible."""
         return self.recipe.mapper_init == "calm" and self.recipe.mapper != "levels" and self.video.can_follow_source
+
+    @property
+    def used_recipe(self) -> Recipe:
+        """The recipe as it applies to this video and these networks."""
+        recipe = self.recipe
+        start = recipe.mapper_init
+        if start in ("calm", "solved") and not self.is_calm:
+            start = "solved" if recipe.lambda_target and recipe.mapper != "levels" else "zero"
+        return replace(recipe, mapper_init=start, residual_motion=self.restores_motion)
 
     @cached_property
     def target(self) -> Frames | None:

@@ -20,8 +20,6 @@ if TYPE_CHECKING:  # settings are checked before PyTorch is loaded
 
 Domain = Literal["in", "out"]
 USUAL_FPS = 30.0  # is assumed for frames without a rate
-MOVED = "moved"  # the name of the motion step's result
-STAGES = ("direct", "phase1", "phase2", MOVED)  # the names of the renderings, in the order in which they are made
 
 
 @dataclass(frozen=True, kw_only=True)

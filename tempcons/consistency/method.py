@@ -27,12 +27,13 @@ from tempcons.consistency.checks import (
     checked_source,
 )
 from tempcons.consistency.driver import Phases
-from tempcons.consistency.edited_video import MOVED, USUAL_FPS, EditedVideo, Rendering, anchor_windows
+from tempcons.consistency.edited_video import USUAL_FPS, EditedVideo, Rendering, anchor_windows
 from tempcons.consistency.mask_images import PairMasks, load_masks
-from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, with_reduction
+from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, by_logged_key, logged_metrics
 from tempcons.consistency.plausibility import warn_of_mistakes
-from tempcons.consistency.settings import PHASES, RECIPE, build_recipe, warn_of_unsolved_target
-from tempcons.consistency.step_size import code_distance
+from tempcons.consistency.settings import PHASES, RECIPE, USED, build_recipe, warn_of_unsolved_target
+from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
+from tempcons.consistency.step_size import step_metrics
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.device import pick_device
 from tempcons.networks.family import Family, load_family
@@ -67,7 +68,7 @@ class Outcome:
 
     direct: EditedVideo
     phases: dict[str, Rendering]  # the results of the phases and the motion step by name, in order
-    measured: dict[str, VideoMetrics]  # the metrics of the direct edit and of each phase
+    measured: dict[str, VideoMetrics]  # the metrics of each stage, and of the videos that they are compared with
     metrics: dict[str, float]  # the metrics of the last stage, and those of each stage as ``STAGE/METRIC``
     masks: dict[str, dict[int, PairMasks]]  # by phase and frame id
     curve: list[dict[str, float]]  # the losses of each step
@@ -138,16 +139,18 @@ class Method:
 
 def _measure(phases: Phases, results: dict[str, Rendering]) -> tuple[dict[str, VideoMetrics], dict[str, float]]:
     """Measure the results as a run does. Return each one's metrics, and all values that could be measured."""
-    measurements, video, aligned = phases.measurements, phases.video, phases.video.aligned
-    measured = measurements.table({name: result.frames for name, result in results.items()})
+    video = phases.video
+    videos = {name: result.frames for name, result in results.items()}
+    if MOVED in results:
+        videos[WARP], _ = phases.moved(video.frames)
+    if video.aligned is not None:
+        videos[SOURCE] = video.aligned
+    measured = phases.measurements.table(videos)
     for name in results.keys() - {"direct"}:
-        measured[name].summary["code_distance"] = code_distance(video.generator, video.codes, results[name].codes)
-    source = {} if aligned is None else measurements.absolute(aligned, "source").summary
-    rows = with_reduction({name: metrics.summary for name, metrics in measured.items()})
-    rows = {"": list(rows.values())[-1]} | {f"{name}/": row for name, row in rows.items()}
-    rows["source/"] = {name: source.get(name) for name in (*ERRORS, "e_long")}
-    values = {prefix + name: value for prefix, row in rows.items() for name, value in row.items()}
-    return measured, {name: value for name, value in values.items() if isinstance(value, float)}
+        measured[name].summary.update(step_metrics(video, results[name].codes, phases.recipe))
+    summaries = {name: metrics.summary for name, metrics in measured.items()}
+    source_errors = {name: summaries.get(SOURCE, {}).get(name) for name in (*ERRORS, "e_long")}
+    return measured, logged_metrics(summaries, list(results)[-1]) | by_logged_key({"source": source_errors})
 
 
 def set_up(
@@ -236,6 +239,7 @@ def build_method(
     )
     if phases.is_calm:
         warn_of_unsolved_target(origin.overrides)
+    composed[USED] = phases.used_recipe.differences_from(recipe)
     return Method(phases, networks, composed["phase"], loggers, composed)
 
 

@@ -2,7 +2,7 @@
 
 import logging
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import asdict, dataclass, field, replace
 from typing import Any, Literal
 
 from tempcons.base.settings.components import TARGET, Component
@@ -16,6 +16,8 @@ log = logging.getLogger(__name__)
 PHASE_NAMES = ("phase1", "phase2")
 OWN_TERMS = ("photo", "eps", "rf", "r", "m", "target", "sharp")  # names of the bundled losses in logs
 PHASES = ("direct", "latent", "generator", "both", "full")  # the values of the setting ``phase``
+# The section of the logged settings that names the inversion, and those values of the recipe that a run had to replace.
+USED = "used"
 
 
 @dataclass(frozen=True)
@@ -141,6 +143,11 @@ class Recipe:
                 raise ConfigError("config", f"{name}.warm_up = {phase.warm_up}", "use a fraction from 0 to 1")
             if not 0 < phase.patch <= 1:
                 raise ConfigError("config", f"{name}.patch = {phase.patch}", "use a fraction above 0, and at most 1")
+
+    def differences_from(self, other: "Recipe") -> dict[str, Any]:
+        """Return the plain values of those settings that another recipe doesn't share."""
+        others = asdict(other)
+        return {name: value for name, value in asdict(self).items() if value != others[name]}
 
     def on_devices(self, count: int) -> "Recipe":
         """Return the recipe that each of ``count`` devices trains with.

@@ -9,6 +9,8 @@ from dataclasses import dataclass
 import torch
 from torch import Tensor
 
+from tempcons.consistency.edited_video import Rendering
+from tempcons.consistency.settings import Recipe
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.image_generator import ImageGenerator
 
@@ -16,6 +18,7 @@ SAMPLES = 256  # codes from which the standard deviation of W is estimated
 # Of a generator that isn't a StyleGAN, we may know only the clip's codes. The unit is then this many of their standard
 # deviations over time. So at the paper's alpha of 0.04, a typical code can just reach the clip's mean.
 CLIP_DEVIATIONS = 25
+AT_BOUND = 0.99  # a code that has moved by this fraction of alpha counts as stopped by it
 MIN_UNIT = 1e-6  # for a clip whose codes are all equal
 
 
@@ -44,6 +47,16 @@ class CodeUnit:
         return residuals * self.squared_lengths(residuals).clamp_min(1).rsqrt()[:, None, None]
 
 
-def code_distance(generator: ImageGenerator, codes: Tensor, refined: Tensor) -> float:
-    """Return the mean distance by which a clip's codes (T, ...) have moved, in the unit of ``alpha``."""
-    return CodeUnit.of(generator, codes).squared_lengths(generator.to_rows(refined - codes)).sqrt().mean().item()
+def step_metrics(video: Rendering, refined: Tensor, recipe: Recipe) -> dict[str, float]:
+    """Measure how far the refined codes (T, ...) lie from a video's own.
+
+    Returns:
+        ``code_distance``, their mean distance in the unit of ``alpha``. If the mapper has a bound, also
+        ``codes_at_alpha``, the fraction of the codes that have reached it.
+    """
+    changes = video.generator.to_rows(refined - video.codes)
+    distances = CodeUnit.of(video.generator, video.codes).squared_lengths(changes).sqrt()
+    metrics = {"code_distance": distances.mean().item()}
+    if recipe.mapper != "levels":
+        metrics["codes_at_alpha"] = (distances >= AT_BOUND * recipe.alpha).float().mean().item()
+    return metrics

@@ -36,7 +36,7 @@ from tempcons.run.codes_file import in_shape, read_codes
 from tempcons.run.config import SETTINGS, MetricsConfig, OutputConfig
 from tempcons.run.nested_settings import flattened
 from tempcons.run.report.outcome import report_of, write_outcome
-from tempcons.run.report.summary import print_metrics
+from tempcons.run.report.terminal import print_metrics
 from tempcons.video.clip import DEMO, FOLDER_FPS, ClipConfig, count_frames, open_clip
 from tempcons.video.clip_frames import Clip
 

@@ -24,6 +24,7 @@ from tempcons.compositing.settings import StitchConfig
 from tempcons.compositing.stack import in_stack_order
 from tempcons.consistency.edited_video import Rendering
 from tempcons.consistency.measuring import Measurements
+from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig
 from tempcons.editing.inversion.latents import Latents
 from tempcons.faces.align import store_crops, track_face
@@ -78,6 +79,7 @@ class PhaseResults(NamedTuple):
     phases: dict[str, Rendering]  # the results of the phases and the motion step by name, in order; empty if none ran
     measurements: Measurements | None = None  # the phases' measurements, which hold the source's flow
     before: Rendering | None = None  # the frames without the edit, with the motion of ``last``; None: as they were
+    recipe: Recipe | None = None  # as the phases have used it
 
     @property
     def last(self) -> Rendering:

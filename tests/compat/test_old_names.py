@@ -10,6 +10,7 @@ import pytest
 import torch
 from command_line import train
 from composed import parsed
+from omegaconf import OmegaConf
 from sweeps import write_job
 from tiny import ROOT
 
@@ -19,10 +20,12 @@ from tempcons.base.settings.cli import CONF
 from tempcons.base.settings.migration import renew
 from tempcons.base.settings.old_names import EDITORS
 from tempcons.base.settings.origin import Origin
+from tempcons.base.settings.saved_run import save_run
 from tempcons.commands.sweep import main
 from tempcons.editing.inversion.methods import PTI, Joint
 from tempcons.run.arguments import compose
 from tempcons.run.config import parse
+from tempcons.run.sweep.repeat import repeat_arguments
 
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::DeprecationWarning")]
 
@@ -78,16 +81,38 @@ def test_a_module_that_is_gone_names_its_successor():
         importlib.import_module("tempcons.editing.teach")
 
 
-def test_pivotal_tuning_of_the_default_family_is_its_own_method_now(capsys):
-    """On the command line, and in a file of settings, which no argument names."""
-    assert tempcons.compose("inversion=pti", "inversion.pivotal.steps=9").inversion.noise.steps == 9
-    assert isinstance(tempcons.compose("inversion=pti_ffhq", "edit.embedded.tuning=0.5").inversion, Joint)
-    official = tempcons.compose("family=ffhq", "inversion=pti_ffhq", "inversion.pivotal.codes_lr=0")
-    assert isinstance(official.inversion, PTI)
+@pytest.mark.parametrize(
+    "command",
+    [
+        "inversion=pti",
+        "inversion=paper",
+        "inversion=pti_ffhq edit.embedded.tuning=0.5 inversion.pivotal.codes_lr=0",
+        "inversion._target_=tempcons.editing.inversion.methods.PTI",
+        "inversion.name=pti",
+    ],
+)
+def test_each_name_of_pivotal_tuning_selects_it_on_the_default_family(command):
+    config = tempcons.compose(*command.split())
+    assert isinstance(config.inversion, PTI)
+    assert config.official_weights() == parsed().official_weights()
+
+
+def test_the_old_settings_of_the_joint_inversion_still_reach_it(capsys):
+    assert tempcons.compose("inversion.pivotal.steps=9").inversion.noise.steps == 9
+    assert tempcons.compose("inversion=pti", "inversion.pivotal.steps=9").inversion.pivotal.steps == 9
     composed = compose([])
-    composed.inversion = {"name": "pti", "pivot": "encoder"}
+    composed.inversion = {"name": "pti", "pivot": "encoder", "pivotal": {"noise_sizes": [16]}}
     assert parse(composed, Origin()).inversion == parsed().inversion
-    assert "inversion=joint takes its place" in capsys.readouterr().err
+    assert "is inversion=joint now" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("method", [Joint, PTI])
+def test_a_run_that_named_pivotal_tuning_repeats_the_method_that_ran(tmp_path, method):
+    composed = OmegaConf.to_container(compose(["inversion=paper"]))
+    if method is Joint:  # as the releases saved it that ran this method instead
+        del composed["family"]["inversion"], composed["budget"]["inversion"]["mobile_pivotal_steps"]
+    save_run(tmp_path, OmegaConf.create(composed), ["inversion=paper"])
+    assert isinstance(tempcons.compose(*repeat_arguments(tmp_path, [])).inversion, method)
 
 
 @pytest.mark.skipif(not STORED.exists(), reason="no stored sweep")

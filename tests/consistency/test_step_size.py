@@ -7,7 +7,7 @@ from torch import nn
 
 import tempcons
 from tempcons.consistency.latent_phase import build_mapper
-from tempcons.consistency.step_size import code_distance
+from tempcons.consistency.step_size import step_metrics
 
 
 @pytest.mark.parametrize("mapper", ["motion", "frames"])
@@ -16,12 +16,14 @@ def test_a_code_moves_as_far_as_it_should_but_at_most_by_alpha(mapper):
     generator, codes = edited.generator, edited.codes
     wanted = 0.5 * generator.sample_codes(2000, torch.Generator()).std(0) * torch.randn_like(codes).sign()
 
-    def distance(alpha):
-        residuals = build_mapper(edited, tiny_recipe(mapper=mapper, mapper_init="solved", alpha=alpha), wanted)(codes)
-        return code_distance(generator, codes, codes + alpha * residuals)
+    def measured(alpha):
+        recipe = tiny_recipe(mapper=mapper, mapper_init="solved", alpha=alpha)
+        residuals = build_mapper(edited, recipe, wanted)(codes)
+        return step_metrics(edited, codes + alpha * residuals, recipe)
 
-    assert [distance(alpha) for alpha in (0, 0.01, 0.12)] == pytest.approx([0, 0.01, 0.12], rel=1e-3)
-    assert distance(100.0) == pytest.approx(0.5, rel=0.1)
+    for alpha in (0, 0.01, 0.12):
+        assert measured(alpha) == pytest.approx({"code_distance": alpha, "codes_at_alpha": 1}, rel=1e-3)
+    assert measured(100.0) == pytest.approx({"code_distance": 0.5, "codes_at_alpha": 0}, rel=0.1)
 
 
 def test_a_larger_alpha_moves_the_codes_further_and_removes_more_flicker():

@@ -15,7 +15,7 @@ from experiments.figures.pages import BLOCK, fill_pages
 from experiments.figures.raw import RAW, measured_commit, read_rows
 from experiments.paper import jobs
 from experiments.paper.bfloat16 import RoundedProducts
-from experiments.paper.tables import error_cell, with_changes, with_shared_start
+from experiments.paper.tables import COMPARED, error_cell, with_changes, with_shared_start
 from experiments.table import Job, Options, Table, markdown
 from tempcons.api import compose
 from tempcons.base.settings.hydra_internals import expand_jobs
@@ -23,6 +23,7 @@ from tempcons.errors import InputError
 
 pytestmark = pytest.mark.slow
 
+OTHER_COLUMNS = dict(job="a", edit="a", clip="a", seed=0, lpips=0.1, coarse_detail=1.0, blinks=float("nan"))
 PAGE = "before\n<!-- figures: speed -->\n{}\n<!-- end -->\nafter\n"
 
 
@@ -70,26 +71,23 @@ def test_a_video_is_preferred_to_other_files_of_its_name(tmp_path):
 
 
 def test_a_missing_clip_is_reported_before_any_job_runs(measurement):
-    with pytest.raises(InputError, match="no clip elf_source"):
+    with pytest.raises(InputError, match="no clip speaker"):
         measurement.measure([table_of(a="print('first')"), TABLES["table1"]])
     assert not measurement.out.exists()
 
 
-@pytest.mark.parametrize(
-    "name", ["table1", "table2", "comparison", "table3", "paper_setting", "parts", "sweep", "styles", "edits"]
-)
-def test_the_methods_jobs_are_accepted_runs_on_whole_clips(name, tmp_path):
-    for clip in (*jobs.CLIPS, *jobs.STYLE_CLIPS.values(), *jobs.CASES.values()):
+@pytest.mark.parametrize("name", ["table1", "table2", "table3", "paper_setting", "parts", "sweep", "styles", "edits"])
+def test_the_methods_jobs_are_accepted_runs_on_neighbouring_frames(name, tmp_path):
+    for clip in (*jobs.STARTS, *jobs.STYLE_CLIPS.values(), *jobs.CASES.values()):
         (tmp_path / f"{clip}.mp4").touch()
     *_, job = TABLES[name].jobs(Options(tmp_path, tmp_path))
     _, *settings = job.commands(tmp_path)[0]
     config = compose(*expand_jobs([setting for setting in settings if setting != "-m"])[-1])
-    assert config.clip.num_frames is None and config.renders_every_frame
+    assert config.clip.num_frames == (48 if name in jobs.EDITS else None) and config.renders_every_frame
 
 
-def test_no_style_is_measured_on_the_clip_that_it_was_learned_from(tmp_path):
-    names = [job.name for job in TABLES["table1"].jobs(Options(tmp_path, tmp_path))]
-    assert len(names) == 14 and "nada_disney_princess-princess_source-0" not in names
+def test_no_style_is_measured_on_the_clip_that_it_was_learned_from():
+    assert jobs.OUT_OF_DOMAIN["nada_disney_princess"] != "princess_source"
 
 
 def test_the_pages_show_the_raw_files():
@@ -127,13 +125,11 @@ def test_a_mean_change_is_the_mean_of_the_runs_changes():
     assert cells == {"direct": "5.50 ± 6.36", "phase2": "-30 ± 28 %"}
 
 
-def test_a_method_that_two_jobs_measure_has_one_row_and_each_change_is_from_its_own_direct_edit():
-    methods = {"a-paper": ["direct", "moved", "recipe_paper"], "a-tempcons": ["direct", "moved"]}
-    errors = [2e-4, 1e-4, 1.8e-4, 1e-4, 6e-5]
-    rows = pd.DataFrame([(job, name) for job in methods for name in methods[job]], columns=["job", "method"])
-    rows = rows.assign(edit="a", lpips=0.1, followed=1.0, sharpness=1.0)
-    lines = TABLES["comparison"].format(rows.assign(e_warp=errors, e_warp_2=errors, e_long=errors)).splitlines()
-    assert [line.split(" | ")[1] for line in lines[2:]] == ["1.00", "-10 %", "-40 %"]
+def test_the_papers_changes_stand_beside_those_of_its_methods():
+    rows = pd.DataFrame({"method": list(COMPARED), "e_warp": [2e-4, 1e-4, 1.8e-4, *[6e-5] * 4]})
+    lines = TABLES["table1"].format(rows.assign(**OTHER_COLUMNS)).splitlines()
+    assert lines[3] == "| Deep Video Prior | -50 % | 0.100 | - | -61 % | 0.197 |"
+    assert lines[4] == "| `recipe=paper` | -10 % | 0.100 | - | -22 % | 0.128 |"
 
 
 def test_each_seed_has_its_own_direct_edit_which_all_its_jobs_must_share():
@@ -151,16 +147,11 @@ def test_emulated_bfloat16_rounds_as_the_real_one_does():
     torch.testing.assert_close(emulated, torch.conv2d(images, kernels), atol=0.1, rtol=0.02)
 
 
-def test_table_3_shows_what_is_not_measured():
-    runs = [
-        (recipe, phase) for recipe in jobs.RECIPES for phase in jobs.PHASES if (recipe, phase) != ("paper", "latent")
-    ]
-    rows = [("-".join(run), *run, method) for run in runs for method in ("direct", "phase2")]
-    rows = pd.DataFrame(rows, columns=["job", "recipe", "phase", "method"])
-    rows = rows.assign(edit="surprised", domain="in", seed=0, e_warp=1e-4, lpips=0.1, is_result=rows.method != "direct")
+def test_table_3_has_a_row_for_each_measured_phase():
+    rows = pd.DataFrame({"method": ["direct", "phase1", "phase2"], "e_warp": [2e-4, 1.8e-4, 1e-4]})
+    rows = rows.assign(domain="in", phase="both", is_result=[False, False, True], **OTHER_COLUMNS)
     lines = TABLES["table3"].format(rows).splitlines()[2:]
-    assert len(lines) == 6
-    assert [line.split(" | ")[0] for line in lines if "| - | - |" in line] == ["| `surprised`, `paper`, `latent`"]
+    assert lines == ["| in-domain, both phases | 1 | -50 % | 0.100 | - | -59 % | 0.125 |"]
 
 
 def test_missing_values_are_dashes():

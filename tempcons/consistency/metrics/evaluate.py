@@ -19,6 +19,7 @@ from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, known_mean, safe_ratio
 from tempcons.consistency.metrics.quality import Distance, coarse_detail, sharpness
+from tempcons.consistency.stage_names import compared_videos
 from tempcons.errors import InputError
 from tempcons.networks.flow import FlowNetwork, OpenCVFlow, move_networks
 from tempcons.networks.perceptual import FeatureDistance, Features
@@ -214,9 +215,28 @@ def check_same_clip(frames: Frames, other: Frames, name: str, other_name: str) -
 
 def with_reduction(rows: Mapping[str, Mapping[str, Any]]) -> dict[str, dict[str, Any]]:
     """Add to each video's metrics by how many percent its two errors are below those of the video "direct"."""
+    return {name: {**row, **_reductions(rows["direct"], row)} for name, row in rows.items()}
 
-    def reduction(row: Mapping[str, Any], error: str) -> Value:
-        ratio = safe_ratio(row.get(error), rows["direct"].get(error))
-        return None if ratio is None else 100 * (1 - ratio)
 
-    return {name: {**row, **{f"{key}_reduction": reduction(row, key) for key in ERRORS}} for name, row in rows.items()}
+def logged_metrics(summaries: Mapping[str, Mapping[str, Any]], result: str) -> dict[str, float]:
+    """Return the measured values by their keys in the logs.
+
+    The video ``result`` has the metrics' plain names, and every video has ``VIDEO/METRIC``. What the phases gain has
+    keys such as ``with_motion/e_warp_reduction``; see :func:`~tempcons.consistency.stage_names.compared_videos`.
+    """
+    rows = with_reduction(summaries)
+    for comparison, (before, after) in compared_videos(summaries).items():
+        rows[comparison] = _reductions(summaries[before], summaries[after])
+    of_result = {name: value for name, value in rows[result].items() if isinstance(value, float)}
+    return of_result | by_logged_key(rows)
+
+
+def by_logged_key(rows: Mapping[str, Mapping[str, Any]]) -> dict[str, float]:
+    """Return the values that could be measured as ``VIDEO/METRIC``."""
+    values = {f"{video}/{name}": value for video, row in rows.items() for name, value in row.items()}
+    return {key: value for key, value in values.items() if isinstance(value, float)}
+
+
+def _reductions(before: Mapping[str, Any], after: Mapping[str, Any]) -> dict[str, Value]:
+    ratios = {error: safe_ratio(after.get(error), before.get(error)) for error in ERRORS}
+    return {f"{error}_reduction": None if ratio is None else 100 * (1 - ratio) for error, ratio in ratios.items()}

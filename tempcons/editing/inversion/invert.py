@@ -103,9 +103,9 @@ def with_pivotal_tuning(latents: Latents, frames: Frames, config: PivotalConfig,
     """Tune the weights of a copy of the generator."""
 
     def fit_copy(folder: Path) -> tuple[Tensor, ImageGenerator]:
-        return latents.codes, tune(latents.codes, frames, config, context, folder)
+        return latents.codes, tune(latents, frames, config, context, folder)
 
-    return _fitted(latents, frames, fit_copy, {"pivotal": asdict(config)}, context)
+    return _fitted(latents, frames, fit_copy, {"pivotal": asdict(config), "generator": latents.generator}, context)
 
 
 def _fitted(
@@ -151,12 +151,12 @@ def encode(frames: Frames, family: Family) -> Tensor:
     return torch.cat(codes)
 
 
-def tune(codes: Tensor, frames: Frames, config: PivotalConfig, context: Context, folder: Path) -> ImageGenerator:
-    """Return a copy of the family's generator that is tuned to render the frames from their codes (T, L, D)."""
+def tune(latents: Latents, frames: Frames, config: PivotalConfig, context: Context, folder: Path) -> ImageGenerator:
+    """Return a copy of the pivots' generator that is tuned to render the frames from them."""
     family, seed, steps = context.family, context.seed, steps_for(len(frames), config.steps, growth=1)
-    networks = (family.generator, family.sample_codes, family.alpha_interp, family.perceptual)
+    networks = (latents.generator, family.sample_codes, family.alpha_interp, family.perceptual)
     module = PivotalTuning(*networks, config, steps, seed)
-    loader = frame_loader(codes, frames, config.batch, seed)
+    loader = frame_loader(latents.codes, frames, config.batch, seed)
     fit(module, loader, folder, context.trainer.alone(), "pivotal tuning", steps=steps, metric="psnr_db")
     return module.requires_grad_(False).generator.eval()
 

@@ -97,3 +97,11 @@ class PTI(PivotedInversion):
 
         latents = self.pivot.invert(aligned, context, draft)
         return latents if draft else with_pivotal_tuning(latents, aligned.frames, self.pivotal, context)
+
+
+def inversion_name(inversion: Inversion) -> str:
+    """Return the option that selects a bundled method, or else the name of the method's class."""
+    if type(inversion) is Encoder:
+        return inversion.network
+    options: dict[type, str] = {Joint: "joint", PTI: "pti", Projection: "optimization"}
+    return options.get(type(inversion), type(inversion).__name__)

@@ -105,6 +105,11 @@ class RunLog:
                 if folder in reused:  # Lightning logs an epoch at the index of its last step
                     self._on_event(EpochPoint(self.id, phase, int(epoch["step"]) - 1, epoch))
 
+    def log_settings(self, settings: dict[str, Any]) -> None:
+        """Add settings that are known only once the run has seen its video."""
+        for logger in self._loggers:
+            logger.log_hyperparams(settings)
+
     def log_results(self, metrics: Mapping[str, float], files: Mapping[str, Path]) -> None:
         """Log the final metrics at the last step. A logger with a method of this name gets the files too."""
         self.last_values |= metrics

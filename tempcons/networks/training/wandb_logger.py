@@ -37,6 +37,7 @@ class WandbRunLogger(WandbLogger):
 
     def __init__(self, save_dir: str, settings: dict[str, Any], **options: Any) -> None:
         config = build_dataclass(WandbConfig, options, "logger")
+        self._initial_settings = set(settings)
         with ExitStack() as stack:
             is_nested = stack.enter_context(wandb_session(config.mode))
             run = start_wandb(config, Path(save_dir), settings, is_nested=is_nested)
@@ -49,7 +50,9 @@ class WandbRunLogger(WandbLogger):
         return super().__getstate__() | {"_session": ExitStack()}  # another process only attaches to the run
 
     def log_hyperparams(self, params: Any) -> None:
-        """The run was started with them."""
+        """Add the settings that the run wasn't started with. W&B's agent forbids setting its own again."""
+        if added := {name: value for name, value in params.items() if name not in self._initial_settings}:
+            self.experiment.config.update(added, allow_val_change=True)
 
     def log_metrics(self, metrics: Mapping[str, float], step: int | None = None) -> None:
         """Log a row, unless an earlier attempt at the job has. Its own step is the axis of its panels."""

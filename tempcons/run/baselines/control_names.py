@@ -1,5 +1,7 @@
 """The controls' keys in ``metrics.json``. This module can be imported without PyTorch."""
 
-TRIVIAL, TARGET, SOURCE = ("smoothed_codes", "flow_warped_mean"), "target_alone", "source_alone"
-WARP = "warp_alone"
+from tempcons.consistency.stage_names import SOURCE, WARP
+
+TRIVIAL = ("smoothed_codes", "flow_warped_mean")
+TARGET = "target_alone"
 CONTROLS = *TRIVIAL, WARP, TARGET, SOURCE

@@ -1,11 +1,10 @@
 """Controls: trivial ways to lower the warping error (``metrics.controls=true``).
 
 Smoothing the codes over time freezes motion. Averaging warped neighbours is hard to beat on neighbouring frames, but
-does little over long ranges. If the result has the motion step, the controls get it too, and the direct edit with that
-step is a further control. A useful method must beat them when all metrics are considered.
+does little over long ranges. If the result has the motion step, the controls get it too. A useful method must
+beat them when all metrics are considered.
 
-A recipe's solved target shows what the phases add to it or lose of it. The source doesn't flicker, so an error below
-its own is probably bought with detail or motion.
+A recipe's solved target shows what the phases add to it or lose of it.
 """
 
 from collections.abc import Iterator
@@ -22,20 +21,21 @@ from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.render import render_frames
-from tempcons.run.baselines.control_names import SOURCE, TARGET, TRIVIAL, WARP
+from tempcons.run.baselines.control_names import TARGET, TRIVIAL
 from tempcons.run.cached_phases import CachedPhases
 
 
 def controls(edited: EditedCrops, recipe: Recipe | None, context: Context) -> dict[str, Frames]:
-    """Return the frames of the controls by name, given the recipe of the phases; None if no phase ran."""
+    """Return the frames of the optional controls by name, given the recipe of the phases; None if no phase ran."""
     videos = trivial_controls(edited, context)
-    if recipe is not None:
-        phases = CachedPhases.of(edited, recipe, context)
-        videos |= {WARP: edited.frames} if phases.restores_motion else {}
-        videos |= {} if phases.target is None else {TARGET: phases.target}
-        if phases.restores_motion:
-            videos = {name: phases.moved(frames)[0] for name, frames in videos.items()}
-    return videos | {SOURCE: edited.aligned}
+    if recipe is None:
+        return videos
+    phases = CachedPhases.of(edited, recipe, context)
+    if phases.target is not None:
+        videos[TARGET] = phases.target
+    if phases.restores_motion:
+        videos = {name: phases.moved(frames)[0] for name, frames in videos.items()}
+    return videos
 
 
 def trivial_controls(edited: EditedCrops, context: Context) -> dict[str, Frames]:

@@ -12,8 +12,8 @@ from tempcons.base.frames import Frames
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import TARGET, Component, is_component
 from tempcons.base.settings.typed import build_dataclass
-from tempcons.consistency.edited_video import STAGES
 from tempcons.consistency.settings import Recipe
+from tempcons.consistency.stage_names import COMPARISONS, STAGES
 from tempcons.editing.config import EditConfig
 from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.load import load_edit
@@ -30,7 +30,7 @@ from tempcons.video.clip import ClipConfig, read_clip
 log = logging.getLogger(__name__)
 
 # Names of a run's own videos, which a baseline can't use.
-RESERVED_NAMES = ("input", *STAGES, "controls", "side_by_side", *CONTROLS)
+RESERVED_NAMES = ("input", *STAGES, "controls", "side_by_side", *CONTROLS, *COMPARISONS)
 
 
 @dataclass(frozen=True)

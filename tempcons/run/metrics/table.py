@@ -20,9 +20,14 @@ def print_table(
     Args:
         rows: metric -> value by label; a value may also be None, or (mean, low, high) for a confidence interval.
     """
-    texts = cells(rows, columns, baseline)
+    print_cells(title, cells(rows, columns, baseline))
+
+
+def print_cells(title: str, texts: Mapping[str, Mapping[str, str]]) -> None:
+    """Print a table of texts, given by row and column."""
+    columns = list(next(iter(texts.values()), {}))
     lines = [["", *columns], *([label, *row.values()] for label, row in texts.items())]
-    if _width(lines) > WIDTH and len(rows) < len(columns):  # a column for each video is narrower
+    if _width(lines) > WIDTH and len(texts) < len(columns):  # a column for each video is narrower
         lines = [list(line) for line in zip(*lines, strict=True)]
     print(f"\n{title}")
     while len(lines[0]) > 1:  # columns that don't fit continue below

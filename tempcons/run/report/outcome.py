@@ -9,9 +9,9 @@ from typing import Any
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.machine import environment
 from tempcons.base.runtime.new_files import all_or_nothing
-from tempcons.consistency.edited_video import STAGES
 from tempcons.consistency.method import Outcome
 from tempcons.consistency.result_file import StoredResult, write_results
+from tempcons.consistency.stage_names import SOURCE
 from tempcons.networks.module_generator import ModuleGenerator, unwrapped
 from tempcons.networks.training.run_log import write_curves
 from tempcons.run.metrics.columns import columns_of
@@ -19,6 +19,7 @@ from tempcons.run.metrics.crops import metric_conditions
 from tempcons.run.metrics.table import COLUMNS
 from tempcons.run.report.page import data_url
 from tempcons.run.report.report import Run, table, write_report
+from tempcons.run.report.summary import ROWS
 from tempcons.video.clip import FOLDER_FPS
 from tempcons.video.labels import side_by_side
 from tempcons.video.write import VideoSettings, write_video
@@ -48,6 +49,7 @@ def report_of(outcome: Outcome, name: str, fps: float = FOLDER_FPS, **manifest: 
         settings=settings,
         slice_row=settings["metrics"]["slice_row"],
         masks=outcome.masks,
+        curve=outcome.curve,
         are_faces=False,
     )
 
@@ -70,7 +72,7 @@ def notebook_view(videos: Mapping[str, Frames] | Path, metrics: Mapping[str, flo
             videos = write_video(Path(folder, "videos.mp4"), side_by_side(videos), VideoSettings(FOLDER_FPS))
         source = data_url("video/mp4", videos.read_bytes())
     player = f'<video src="{source}" controls loop autoplay muted style="max-width: 100%"></video>'
-    rows = {stage: {name: metrics.get(f"{stage}/{name}") for name in COLUMNS} for stage in STAGES}
+    rows = {stage: {name: metrics.get(f"{stage}/{name}") for name in COLUMNS} for stage in ROWS if stage != SOURCE}
     rows = {stage: row for stage, row in rows.items() if row["e_warp"] is not None}
     if "direct" not in rows:
         return player

@@ -27,6 +27,8 @@ TITLES = {
     "phase1": "after phase 1",
     "phase2": "after phase 2",
     "moved": "after the motion step",
+    "warp_alone": "direct edit + motion step",
+    "source_alone": "source",
     "dvp": "Deep Video Prior",
     "wplus": "per-frame code optimisation",
 }

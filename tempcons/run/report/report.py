@@ -1,7 +1,7 @@
 """The report of a run: videos, slices, metrics, a manifest, and an HTML page that shows them."""
 
 import json
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -16,9 +16,11 @@ from torchvision.utils import flow_to_image, make_grid
 from tempcons.base.cache import write_json
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.machine import environment
-from tempcons.consistency.edited_video import MOVED, Rendering
+from tempcons.consistency.edited_video import Rendering
 from tempcons.consistency.mask_images import PairMasks, load_masks
-from tempcons.consistency.metrics.evaluate import VideoMetrics, with_reduction
+from tempcons.consistency.metrics.evaluate import VideoMetrics, by_logged_key, logged_metrics, with_reduction
+from tempcons.consistency.settings import USED
+from tempcons.consistency.stage_names import MOVED, SOURCE
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
 from tempcons.networks.weights import registry
@@ -31,7 +33,9 @@ from tempcons.run.metrics.crops import metric_conditions
 from tempcons.run.metrics.full_frames import Metrics
 from tempcons.run.metrics.table import cells
 from tempcons.run.person import Person
+from tempcons.run.report.charts import CURVE_PARTS, build_chart, validation_charts
 from tempcons.run.report.page import Video, data_url, templates, title_of
+from tempcons.run.report.summary import describe_gain, summary_table
 from tempcons.video.clip_frames import Clip
 from tempcons.video.labels import side_by_side, write_slices
 from tempcons.video.write import VideoSettings, write_video
@@ -79,6 +83,12 @@ class Run:
     full: Mapping[Path, Metrics] = field(default_factory=dict)
     are_faces: bool = True  # the videos show aligned face crops; a user's own codes may show anything
     are_references: bool = False  # the videos hold reference frames, which aren't neighbours in the clip
+    curve: Sequence[Mapping[str, float]] = ()  # the points of both phases' training curve
+
+    @property
+    def inversion(self) -> str | None:
+        """The name of the inversion; None for a user's own codes."""
+        return self.settings.get(USED, {}).get("inversion")
 
     @property
     def summaries(self) -> dict[str, dict[str, Any]]:
@@ -103,11 +113,8 @@ class Run:
         ``e_warp_reduction`` is in percent of the direct edit's E_warp; for the delivered video, of the E_warp that it
         has without the phases.
         """
-        aligned, full = with_reduction(self.summaries), with_reduction(self.face)
-        rows = {"": aligned[list(self.videos)[-1]]} | {f"{name}/": row for name, row in aligned.items()}
-        rows |= {f"{FULL_KEYS.get(name, name)}/": row for name, row in full.items()}
-        values = {prefix + name: value for prefix, row in rows.items() for name, value in row.items()}
-        return {name: value for name, value in values.items() if isinstance(value, float)}
+        delivered = {FULL_KEYS.get(name, name): row for name, row in with_reduction(self.face).items()}
+        return logged_metrics(self.summaries, list(self.videos)[-1]) | by_logged_key(delivered)
 
 
 def collect_report(config: Config, steps: StepResults, composited: Mapping[Path, Metrics], context: Context) -> Run:
@@ -187,7 +194,9 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
     for phase, phase_masks in run.masks.items():
         title = f"{title_of(phase)}: {', '.join(mask_panels(next(iter(phase_masks.values()))))}"
         masks[title] = data_url("image/png", files[f"masks_{phase}"].read_bytes())
-    measured = {title_of(name): metrics for name, metrics in run.metrics.items() if not metrics.problem}
+    # The source is far from the direct edit, so its LPIPS would flatten all other lines.
+    edits = {name: metrics for name, metrics in run.metrics.items() if name != SOURCE}
+    measured = {title_of(name): metrics for name, metrics in edits.items() if not metrics.problem}
     return templates.get_template("run.html").render(
         title=run.title,
         subtitle="Source and result play in sync.",
@@ -199,6 +208,10 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
         full=[Video.read(path, title=FULL_TITLES.get(path.stem, "")) for path in run.full],
         full_table=table(run.face, FULL_COLUMNS, "source") if run.full else {},
         metrics_table=table(run.summaries, columns_of(run.summaries), "direct"),
+        summary=summary_table(run.summaries, run.inversion),
+        gain=describe_gain(run.summaries),
+        curves=validation_charts(run.curve),
+        curve_parts=CURVE_PARTS,
         variants=list(measured),
         charts=[
             build_chart(title, *chart, [video.per_frame for video in measured.values()])
@@ -238,11 +251,3 @@ def to_yaml(value: Mapping[str, Any]) -> str:
 def table(rows: Mapping[str, Mapping[str, Any]], columns: Sequence[str], baseline: str) -> dict[str, dict[str, str]]:
     """Format metrics as text, by display name and column."""
     return {title_of(name): texts for name, texts in cells(rows, columns, baseline).items()}
-
-
-def build_chart(title: str, key: str, factor: float, variants: Iterable[Iterable[Mapping]]) -> dict[str, Any]:
-    """Return a chart with one SVG polyline per variant. x is the frame; y runs from 100 (value 0) to 0 (top)."""
-    lines = [[(t, row[key]) for t, row in enumerate(rows) if row.get(key) is not None] for rows in variants]
-    top = 1.05 * max((value for line in lines for _, value in line), default=0) or 1
-    points = [" ".join(f"{t},{100 - 100 * value / top:.2f}" for t, value in line) for line in lines]
-    return {"title": title, "top": f"{factor * top:.3g}", "lines": points}

@@ -1,49 +1,56 @@
-"""The last screen of a run: the few numbers that say what the phases gained, and what that cost."""
+"""The few numbers that say what the phases gained, and what that cost. A run prints them, and its report shows them."""
 
-from tempcons.consistency.edited_video import MOVED, STAGES
+from collections.abc import Mapping
+from typing import Any
+
+from tempcons.consistency.metrics.evaluate import ERRORS
 from tempcons.consistency.metrics.ewarp import safe_ratio
-from tempcons.run.metrics.columns import columns_of
-from tempcons.run.metrics.identity import IDENTITY
-from tempcons.run.metrics.table import format_change, print_table
-from tempcons.run.report.report import Run
+from tempcons.consistency.stage_names import COMPARISONS, MOVED, SOURCE, WARP, compared_videos
+from tempcons.run.metrics.table import format_change
 
-GAINS = {"e_warp": "along the video's own motion", "e_warp_lai2018": "along the source's motion"}
-COSTS = {"sharpness": "fine detail", "coarse_detail": "coarse detail", "motion": "amount of motion"}
+Summaries = Mapping[str, Mapping[str, Any]]  # the metrics of each video, by its name
 
-
-def print_metrics(run: Run) -> None:
-    """Print the result's changes from the direct edit.
-
-    A run prints its whole table instead if it has no result to compare, or if the user asked for more rows or columns.
-    """
-    rows, direct, result = run.summaries, run.summaries["direct"], run.result
-    has_extras = rows.keys() - STAGES or direct.keys() & IDENTITY
-    if has_extras or len(rows) == 1 or "lpips" not in result:
-        print_table(run.title, rows, columns_of(rows), baseline="direct")
-        return
-    print(f"\n{run.title}: changes from the frame-by-frame edit\n\nflicker (lower is better)")
-    for key, label in GAINS.items():
-        _print_change(label, key, result.get(key), direct.get(key))
-        if MOVED in rows:
-            phase = list(run.videos)[-2]
-            _print_change("  before the motion step", f"{phase}/{key}", rows[phase].get(key), direct.get(key))
-    if run.full:
-        _print_change(
-            "in the delivered video", "flicker_1", *(run.face[name]["flicker_1"] for name in ("result", "direct"))
-        )
-    print("cost (nearer to 0 is better)")
-    for key, label in COSTS.items():
-        _print_change(label, key, result.get(key), direct.get(key))
-    _print_line("change of the picture", "lpips", f"{result['lpips']:.3f}")
-    if run.are_references:
-        print("All but flicker_1 compare a few reference frames. phase=both measures neighbouring frames.")
-    print()
+ROWS = {
+    SOURCE: "source",
+    "direct": "direct edit",
+    "phase1": "after phase 1",
+    "phase2": "after phase 2",
+    WARP: "direct edit + motion step",
+    MOVED: "phases + motion step (result)",
+}
+HEADINGS = {"e_warp": "E_warp", "e_warp_lai2018": "E_lai", "lpips": "LPIPS"}
+DECIMALS = {"e_warp": 2, "e_warp_lai2018": 2, "lpips": 3, "sharpness": 2, "followed": 2}
+OF_EDITS = ("lpips", "sharpness")  # they compare with the direct edit, which says nothing about the source
+ERROR_UNIT = 1e-4
 
 
-def _print_change(label: str, key: str, value: float | None, before: float | None) -> None:
-    if (ratio := safe_ratio(value, before)) is not None:
-        _print_line(label, key, format_change(ratio))
+def summary_table(summaries: Summaries, inversion: str | None) -> dict[str, dict[str, str]]:
+    """Format the main metrics of the measured ``ROWS``, by title and heading."""
+    titles = {name: title for name, title in ROWS.items() if name in summaries}
+    if inversion:
+        titles["direct"] += f" (inversion: {inversion})"
+    metrics = [metric for metric in DECIMALS if any(summaries[name].get(metric) is not None for name in titles)]
+    return {
+        title: {HEADINGS.get(metric, metric): _format_value(summaries, name, metric) for metric in metrics}
+        for name, title in titles.items()
+    }
 
 
-def _print_line(label: str, key: str, text: str) -> None:
-    print(f"  {label:<30}{text:>6}   {key}")
+def _format_value(summaries: Summaries, video: str, metric: str) -> str:
+    value = summaries[video].get(metric)
+    if value is None or (video == SOURCE and metric in OF_EDITS):
+        return "-"
+    if metric in ERRORS:
+        value /= ERROR_UNIT
+    return f"{value:.{DECIMALS[metric]}f}"
+
+
+def describe_gain(summaries: Summaries) -> str:
+    """Say in a sentence how the phases changed E_warp; empty if none ran, or if it couldn't be measured."""
+    changes = []
+    for comparison, (before, after) in compared_videos(summaries).items():
+        ratio = safe_ratio(summaries[after].get("e_warp"), summaries[before].get("e_warp"))
+        if ratio is not None:
+            change = f"by {format_change(ratio)}"
+            changes.append(f"{change} {COMPARISONS[comparison]}" if MOVED in summaries else change)
+    return f"The phases change E_warp {', and '.join(changes)}." if changes else ""

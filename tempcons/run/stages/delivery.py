@@ -10,12 +10,13 @@ from tempcons.base.runtime.new_files import all_or_nothing
 from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.base.settings.help import program
-from tempcons.consistency.edited_video import MOVED
 from tempcons.consistency.result_file import StoredResult, write_results
+from tempcons.consistency.settings import USED
+from tempcons.consistency.stage_names import MOVED
 from tempcons.networks.module_generator import unwrapped
 from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.report.report import Run, provenance, write_report
-from tempcons.run.report.summary import print_metrics
+from tempcons.run.report.terminal import print_metrics
 from tempcons.run.stages.each_person import PersonResult, composited_clip
 from tempcons.run.stages.job import Job
 from tempcons.run.stages.saved_filter import save_run_filter
@@ -71,6 +72,7 @@ def save_report(
         job.run_log.log_epochs(phase_folders, job.context.cache.reused)
         write_results(job.folder, stored_results(report, edits), original, job.config.family.generator, device)
         all_files = write_report(job.folder, report, files)
+    job.run_log.log_settings({USED: report.settings[USED]})
     job.run_log.log_results(report.logged, all_files)
     return all_files
 

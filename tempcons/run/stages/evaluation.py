@@ -8,12 +8,16 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.base.frames import Frames
-from tempcons.consistency.step_size import code_distance
+from tempcons.consistency.settings import USED
+from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
+from tempcons.consistency.step_size import step_metrics
 from tempcons.editing.inversion.latents import Latents
+from tempcons.editing.inversion.methods import inversion_name
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
 from tempcons.run.baselines.controls import controls
+from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.config import Config
 from tempcons.run.metrics.crops import cached_measurements
 from tempcons.run.metrics.drift import generator_drift
@@ -37,7 +41,11 @@ def evaluate(edits: Sequence[PersonResult], job: Job) -> Run | None:
         return None
     results = evaluate_references(edits[0], job)
     composited = evaluate_composited(results, edits, job) if job.composites else {}
-    return collect_report(job.config, results, composited, job.context)
+    report = collect_report(job.config, results, composited, job.context)
+    used = {"inversion": inversion_name(job.config.inversion)}
+    if (recipe := edits[0].references.recipe) is not None:
+        used |= recipe.differences_from(job.config.recipe)
+    return replace(report, settings={**report.settings, USED: used}, curve=list(job.run_log.points.values()))
 
 
 def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
@@ -54,11 +62,15 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
     measured = {**videos, **baselines}
     if config.metrics.controls:
         measured |= controls(edited, config.recipe if phases else None, context)
+    if MOVED in phases:
+        warped, _ = CachedPhases.of(whole.edited, config.recipe, context).moved(whole.edited.frames)
+        measured[WARP] = warped.select(indices)
+    measured[SOURCE] = edited.aligned
     metrics = measurements.table(measured)
     if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on reference frames
         metrics = with_kept_motion(metrics, measured, geometry, evaluator.neighbours, edited.aligned, context.cache)
     for name, phase in whole.phases.items():
-        metrics[name].summary["code_distance"] = code_distance(edited.generator, whole.edited.codes, phase.codes)
+        metrics[name].summary.update(step_metrics(whole.edited, phase.codes, config.recipe))
     if "phase2" in phases:
         drift = generator_drift(edited, phases["phase2"], context)
         for name in phases.keys() - {"phase1"}:

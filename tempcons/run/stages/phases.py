@@ -5,8 +5,9 @@ from dataclasses import replace
 import numpy as np
 
 from tempcons.compositing.reference_frames import FRONTAL_SINE, frame_quality
-from tempcons.consistency.edited_video import MOVED, anchor_windows
+from tempcons.consistency.edited_video import anchor_windows
 from tempcons.consistency.settings import Recipe
+from tempcons.consistency.stage_names import MOVED
 from tempcons.faces import mesh
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
@@ -27,7 +28,7 @@ def run_recipe(
     before = edited.unedited
     if MOVED in results and before is not None and edited.domain == "in":  # its layer holds the difference of the two
         before = phases.restore_motion(before)
-    return PhaseResults(edited, results, phases.measurements, before)
+    return PhaseResults(edited, results, phases.measurements, before, phases.used_recipe)
 
 
 def with_anchors(edited: EditedCrops, geometry: Geometry, recipe: Recipe, config: Config) -> EditedCrops:

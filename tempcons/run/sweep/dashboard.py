@@ -4,15 +4,23 @@ from collections.abc import Sequence
 from importlib.util import find_spec
 from typing import Any
 
+from tempcons.consistency.stage_names import COMPARISONS, MOVED, WARP
 from tempcons.errors import ConfigError
-from tempcons.run.sweep.plot import CURVES, ERRORS, PANELS, STAGES
+from tempcons.run.sweep.plot import CURVES, ERRORS, PANELS
 
 # Blurring or freezing the video can lower a warping error too, so the errors are plotted against each cost.
 COSTS = ("lpips", "drift", "sharpness", "coarse_detail", "motion", "followed")
 METRICS = (*ERRORS, "e_warp_reduction", "e_warp_lai2018_reduction", *COSTS, "blinks")
 SETTINGS = ("lambda_r", "alpha", "seed")
-BARS = {f"{name} before and after": [f"{stage}/{error}" for stage in STAGES] for error, name in ERRORS.items()} | {
-    f"reduction of {name} in percent": [f"{stage}/{error}_reduction" for stage in STAGES if stage != "direct"]
+# The videos of each comparison. E_warp rewards a frozen video, so those with the motion step have their own panel.
+COMPARED = {"before_motion": ("direct", "phase1", "phase2"), "with_motion": (WARP, MOVED)}
+BARS = {
+    f"{name} {COMPARISONS[comparison]}": [f"{video}/{error}" for video in videos]
+    for error, name in ERRORS.items()
+    for comparison, videos in COMPARED.items()
+}
+BARS |= {
+    f"reduction of {name} by the phases, in percent": [f"{comparison}/{error}_reduction" for comparison in COMPARISONS]
     for error, name in ERRORS.items()
 }
 MAX_RUNS = 1000  # a panel would show only the first ten

@@ -11,6 +11,7 @@ from matplotlib import style
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 
+from tempcons.consistency.stage_names import SOURCE
 from tempcons.run.report.page import Video, data_url, templates, title_of
 from tempcons.run.sweep.plot import ERROR_BARS, ERRORS, escape_math, plot_differences, plot_settings, plot_training
 from tempcons.run.sweep.results import command_line, count_states, describe_job, read_curves, read_jobs, read_metrics
@@ -101,7 +102,7 @@ def _draw_error(axes: Axes, points: pd.DataFrame, error: str, line_style: str) -
         axes.scatter(jobs.distance, jobs[error], facecolors=fill_colours, edgecolors=colour, zorder=2)
         for index, job in jobs.iterrows():
             axes.annotate(f"{index + 1}", (job.distance, job[error]), (5, 5), textcoords="offset points")
-    others = points[~points.is_result & ~points.method.isin(["phase1", "phase2"])].drop_duplicates(
+    others = points[~points.is_result & ~points.method.isin(["phase1", "phase2", SOURCE])].drop_duplicates(
         ["method", "distance", error]
     )
     for marker, (method, rows) in zip(MARKERS, others.groupby("method", sort=False), strict=False):

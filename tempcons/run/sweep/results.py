@@ -14,6 +14,7 @@ from tempcons.base.settings.help import program
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.old_names import OUT_OF_DOMAIN_KINDS
 from tempcons.base.settings.saved_run import SWEEP_FILE, load_saved_run, read_saved_settings
+from tempcons.consistency.stage_names import COMPARISONS, MOVED, STAGES, compared_videos
 from tempcons.errors import InputError
 from tempcons.networks.training.logger_settings import CURVES_FILE
 from tempcons.run.nested_settings import flattened, format_value
@@ -24,8 +25,10 @@ from tempcons.run.sweep.names import NOT_IN_KEY, started_jobs
 # distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
 METRIC_COLUMNS = ["e_warp", "change", "e_warp_2", "e_long", "distance", "sharpness", "motion", "drift", "lpips"]
 METRIC_COLUMNS += ["followed", "blinks", "e_warp_lai2018", "change_lai2018", "coarse_detail", "coarse_detail_abs"]
-METRIC_COLUMNS += ["code_distance"]
+GAINS = [f"change_{comparison}" for comparison in COMPARISONS]  # the relative changes of e_warp by the phases alone
+METRIC_COLUMNS += ["code_distance", "codes_at_alpha", *GAINS]
 CHANGES = {"change": "e_warp", "change_lai2018": "e_warp_lai2018"}  # relative changes from the direct edit
+PERCENTAGES = [*CHANGES, *GAINS]
 # Swept settings that tables average over, or have a column for.
 SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed", "clip.path"]
 
@@ -177,7 +180,7 @@ def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
         job_info |= {"edit": Path(codes).stem, "clip": codes}
     document = json.loads((run / METRICS).read_text(encoding="utf-8"))
     methods = {**document, **document.get("controls", {})}
-    result = next(name for name in ("moved", "phase2", "phase1", "direct") if name in methods)
+    result = next(name for name in reversed(STAGES) if name in methods)
     for name, values in methods.items():
         if "e_warp" in values:
             second_flow_errors = [flow["e_warp"] for flow in values.get("second_flow", {}).values()]
@@ -185,7 +188,16 @@ def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
                 "e_warp_2": second_flow_errors[0] if second_flow_errors else None,
                 "lpips": values.get("distance"),
             }
+            if name == MOVED:  # without a motion step, ``change`` already compares like with like
+                measured |= gains_of_phases(methods)
             yield {**job_info, "method": name, "is_result": name == result, **measured}
+
+
+def gains_of_phases(methods: dict[str, Any]) -> dict[str, float]:
+    """Return those ``GAINS`` that a job has measured, given the metrics of its videos by name."""
+    errors = {name: values["e_warp"] for name, values in methods.items() if values.get("e_warp")}
+    pairs = compared_videos(errors)
+    return {f"change_{name}": errors[after] / errors[before] - 1 for name, (before, after) in pairs.items()}
 
 
 def job_domain(run: Path, config: DictConfig) -> str:

@@ -9,6 +9,7 @@ from typing import Any
 
 from omegaconf import DictConfig, OmegaConf, flag_override
 
+from tempcons.consistency.stage_names import COMPARISONS
 from tempcons.errors import ConfigError, near_names
 from tempcons.run.baselines.control_names import CONTROLS
 
@@ -18,7 +19,7 @@ Objectives = float | tuple[float, ...]
 
 DEFAULT_OBJECTIVES = ("e_warp", "lpips")
 MINIMISED = (
-    *("e_warp", "e_warp_lai2018", "e_long", "lpips", "distance", "code_distance", "drift"),
+    *("e_warp", "e_warp_lai2018", "e_long", "lpips", "distance", "code_distance", "codes_at_alpha", "drift"),
     *("flicker_1", "flicker_8", "change", "shape"),
 )
 MAXIMISED = (
@@ -30,6 +31,7 @@ MAXIMISED = (
 ROWS = (
     *("val", "estimate", "direct", "phase1", "phase2", "moved", "source", "delivered", "delivered_without_phases"),
     *CONTROLS,
+    *COMPARISONS,
 )
 # The losses, and what callbacks log. Users choose some of these names, so only a trial shows whether they exist.
 OPEN_KEYS = re.compile(r"train/(loss(_\w+)?|phase)|gradient/\w+|phase[12]-.+|step|val/after_\w+")

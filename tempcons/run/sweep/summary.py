@@ -7,11 +7,16 @@ import pandas as pd
 
 from tempcons.run.metrics.table import decimals_for
 from tempcons.run.sweep import seeds
-from tempcons.run.sweep.results import CHANGES
+from tempcons.run.sweep.results import PERCENTAGES
 from tempcons.run.sweep.tables import heading_of, measured_columns, to_markup, to_text
 
 SPREAD = "Each value is the mean ± the standard deviation over the seeds."
 UNEQUAL_SEEDS = "The rows don't all have the same seeds, so compare them seed by seed, and not by their means."
+OF_GAINS = (
+    '"before motion" is how the phases change e_warp before the motion step, and "with motion" is the same with that '
+    'step on both sides. "change" compares the result with the direct edit, which lacks the step.'
+)
+ALPHA_UNUSED = "In no job did a code move as far as alpha allows. To see its effect, try a value below code_distance."
 DIFFERENCES = (
     "Each value is the mean ± the standard deviation of the difference, over the seeds that both rows have. "
     f"A star means that a paired t-test gives p < {seeds.SIGNIFICANCE}. The other differences may be noise."
@@ -43,11 +48,14 @@ def summarise(table: pd.DataFrame) -> list[Section]:
         values["seeds"] = [str(len(variant.metrics)) for variant in variants]
     for metric in measured_columns(table):
         values[heading_of(metric)] = [format_spread(variant.metrics[metric], table[metric]) for variant in variants]
+    notes = notes_on(table)
     if not seeds.has_spread(variants):
-        return [Section("", labels, values.assign(job=[variant.jobs[0] for variant in variants]), seeds.ONE_SEED)]
+        values["job"] = [variant.jobs[0] for variant in variants]
+        return [Section("", labels, values, " ".join([*notes, seeds.ONE_SEED]))]
 
     is_unequal = len({frozenset(variant.metrics.index) for variant in variants}) > 1
-    sections = [Section("", labels, values, f"{SPREAD} {UNEQUAL_SEEDS}" if is_unequal else SPREAD)]
+    notes += [SPREAD, UNEQUAL_SEEDS] if is_unequal else [SPREAD]
+    sections = [Section("", labels, values, " ".join(notes))]
     by_reference: dict[str, dict[int, dict[str, str]]] = {}
     for comparison in seeds.compare_variants(variants) if table.e_warp.notna().any() else []:
         rows = by_reference.setdefault(comparison.reference.label, {})
@@ -56,6 +64,16 @@ def summarise(table: pd.DataFrame) -> list[Section]:
         title, note = f"Differences from {reference}, seed by seed", DIFFERENCES if number == len(by_reference) else ""
         sections.append(Section(title, labels.loc[list(rows)], pd.DataFrame.from_dict(rows, orient="index"), note))
     return sections
+
+
+def notes_on(table: pd.DataFrame) -> list[str]:
+    """Return what a reader must know about the table's columns."""
+    notes = []
+    if table.change_before_motion.notna().any():
+        notes.append(OF_GAINS)
+    if "alpha" in table and (table.codes_at_alpha == 0).all():
+        notes.append(ALPHA_UNUSED)
+    return notes
 
 
 def format_comparison(comparison: seeds.VariantPair, table: pd.DataFrame) -> dict[str, str]:
@@ -78,7 +96,7 @@ def format_spread(values: pd.Series, column: pd.Series, sign: str = "") -> str:
     """
     if not values.count():
         return "-"
-    if column.name in CHANGES:
+    if column.name in PERCENTAGES:
         scale, unit, decimals, sign = 100.0, "%", int(values.count() > 1), "+"
     else:
         scale, unit = (1e4, "e-4") if str(column.name).startswith("e_") else (1.0, "")

@@ -14,15 +14,16 @@ import pandas as pd
 from tempcons.errors import InputError
 from tempcons.run.baselines.control_names import CONTROLS
 from tempcons.run.metrics.table import decimals_for
-from tempcons.run.sweep.results import CHANGES, METRIC_COLUMNS
+from tempcons.run.sweep.results import GAINS, METRIC_COLUMNS, PERCENTAGES
 
 PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
 DOMAINS = {"1": "out", "2": "in"}
 FORMATS = ("md", "tex", "csv")
 # The metrics that tables show, in their order. A CSV file has all METRIC_COLUMNS.
-SHOWN = ["e_warp", "change", "e_warp_lai2018", "change_lai2018", "lpips", "sharpness", "coarse_detail", "motion"]
-SHOWN += ["drift", "code_distance", "followed", "blinks", "e_long", "e_warp_2"]
+SHOWN = ["e_warp", *GAINS, "change", "e_warp_lai2018", "change_lai2018", "lpips", "sharpness", "coarse_detail"]
+SHOWN += ["motion", "drift", "code_distance", "followed", "blinks", "e_long", "e_warp_2"]
 HEADINGS = {"e_warp_lai2018": "E_lai", "change_lai2018": "E_lai change", "coarse_detail": "coarse detail"}
+HEADINGS |= {"change_before_motion": "before motion", "change_with_motion": "with motion"}
 
 
 def jobs_table(jobs: pd.DataFrame, metrics: pd.DataFrame) -> pd.DataFrame:
@@ -134,6 +135,6 @@ def heading_of(name: str) -> str:
 def format_cells(table: pd.DataFrame) -> pd.DataFrame:
     """Format cells as text: the same decimals down a column, changes in percent, and a dash for none."""
     formats = {name: f"{{:.{decimals_for(table[name].dropna())}f}}" for name in table.select_dtypes("number")}
-    formats |= dict.fromkeys(CHANGES, "{:+.0%}")
+    formats |= dict.fromkeys(PERCENTAGES, "{:+.0%}")
     texts = {name: table[name].map(formats.get(name, "{}").format, na_action="ignore") for name in table}
     return pd.DataFrame(texts).fillna("-")

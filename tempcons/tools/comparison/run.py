@@ -19,9 +19,10 @@ from tempcons.run.metrics import identity
 from tempcons.run.metrics.full_frames import Metrics
 from tempcons.run.metrics.table import cells, print_table
 from tempcons.run.preflight import prepare_run
+from tempcons.run.report.charts import build_chart
 from tempcons.run.report.full_frames import MAX_COMPARED_FRAMES, PER_FRAME, compare_full_frames
 from tempcons.run.report.page import Video, templates
-from tempcons.run.report.report import FULL_COLUMNS, build_chart, provenance
+from tempcons.run.report.report import FULL_COLUMNS, provenance
 from tempcons.tools.comparison.framing import describe_margins, find_margins, uncrop, uncropped_size
 from tempcons.tools.comparison.matching import describe_match, match_frames
 from tempcons.tools.registration import resampled_frames

@@ -119,6 +119,12 @@ def test_pivotal_tuning_resumes_and_reconstructs_the_clip(tmp_path, monkeypatch,
     assert torch.equal(resumed.codes, plain.codes) and error(resumed, aligned) < 0.6 * error(plain, aligned)
 
 
+def test_pivotal_tuning_keeps_the_noise_maps_that_its_pivot_has_fitted(tmp_path, family, aligned):
+    pivot = inverted(tmp_path, family, aligned, "joint", noise=NOISE)
+    tuned = inverted(tmp_path, family, aligned, "pti", replace(PIVOTAL, steps=1, lr=0.0), pivot=Joint(noise=NOISE))
+    assert error(tuned, aligned) == pytest.approx(error(pivot, aligned), rel=1e-4)
+
+
 def test_joint_codes_reconstruct_the_clip_better_than_the_encoder(tmp_path, family, aligned):
     """All frames share one code and move along the clip's own components; the generator stays."""
     plain = inverted(tmp_path, family, aligned, "encoder")

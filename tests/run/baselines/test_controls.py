@@ -74,7 +74,7 @@ def test_scenes_are_processed_separately(tmp_path):
 def test_the_controls_get_the_warp_that_the_result_gets(tmp_path):
     edited, context, recipe = tiny_edited(), small_context(tmp_path), tiny_recipe(residual_motion=True)
     plain, warped = controls(edited, replace(recipe, residual_motion=False), context), controls(edited, recipe, context)
-    assert warped.keys() - plain.keys() == {"warp_alone"} and warped.pop("source_alone") is edited.aligned
+    assert warped.keys() == plain.keys() == {"smoothed_codes", "flow_warped_mean"}
     for name, frames in warped.items():
-        before = plain.get(name, edited.frames)
+        before = plain[name]
         assert frames.digest == CachedPhases.of(edited, recipe, context).moved(before)[0].digest != before.digest

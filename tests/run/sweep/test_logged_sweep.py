@@ -97,10 +97,27 @@ def test_a_styles_curves_and_last_screen_show_the_result_after_the_motion_step(q
     assert last["val/after_refit"] == 1
     for name in ("e_warp", "e_warp_lai2018", "lpips", "sharpness"):  # this clip is so short that all pairs are sampled
         assert last[f"val/{name}"] == pytest.approx(summary[name], rel=1e-4)
-    shown = {key: int(percent) for percent, key in re.findall(r"(\S+)%   (\S+)", ended.out)}
-    errors = ["e_warp", "phase2/e_warp", "e_warp_lai2018", "phase2/e_warp_lai2018"]
-    assert list(shown) == [*errors, "sharpness", "coarse_detail", "motion"]
-    assert [shown[name] for name in errors] == [-round(summary[f"{name}_reduction"]) for name in errors]
+    shown = dict(re.findall(r"^(\w.*?)  +(\d+\.\d\d)  ", ended.out, re.MULTILINE))
+    videos = ("source_alone", "direct", "phase1", "phase2", "warp_alone", "moved")
+    errors = {video: summary[f"{video}/e_warp"] for video in videos}
+    assert list(shown.values()) == [f"{1e4 * error:.2f}" for error in errors.values()]
+    assert "direct edit (inversion: encoder)" in shown
+    gains = [100 * (1 - errors["phase2"] / errors["direct"]), 100 * (1 - errors["moved"] / errors["warp_alone"])]
+    assert [summary[f"{name}_motion/e_warp_reduction"] for name in ("before", "with")] == pytest.approx(gains)
+    assert [-int(percent) for percent in re.findall(r"by (\S+)%", ended.out)] == list(map(round, gains))
+    html = (folder / "report.html").read_text(encoding="utf-8")
+    assert "with the motion step on both sides" in html
+    assert html.count('aria-label="val/') == 4
+
+
+def test_the_log_and_the_manifest_name_what_ran_on_reference_frames(quick, tmp_path, capsys):
+    settings = ["edit=surprised", "phase=full", "inversion=pti", "inversion.pivotal.steps=8", "phase2.steps=1"]
+    ended = train([*quick, *settings], capsys, tmp_path)
+    assert ended.code == 0, ended.err
+    folder = tmp_path / "outputs" / "latest"
+    used = json.loads((folder / "manifest.json").read_bytes())["settings"]["used"]
+    assert used == {"inversion": "pti", "mapper_init": "solved", "residual_motion": False}
+    assert read_run(folder).config["used"] == used
 
 
 def test_variables_of_wandb_apply_unless_a_setting_is_given(quick, tmp_path, capsys, monkeypatch):

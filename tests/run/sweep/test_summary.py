@@ -18,7 +18,7 @@ from tempcons.run.sweep import page
 from tempcons.run.sweep.plot import CURVES, ESTIMATES, plot_differences, plot_settings, plot_training
 from tempcons.run.sweep.results import read_jobs, read_metrics
 from tempcons.run.sweep.seeds import ONE_SEED, Variant, VariantPair
-from tempcons.run.sweep.summary import UNEQUAL_SEEDS, summarise, summary_text, terminal_text
+from tempcons.run.sweep.summary import ALPHA_UNUSED, UNEQUAL_SEEDS, summarise, summary_text, terminal_text
 from tempcons.run.sweep.tables import jobs_table
 
 pytestmark = pytest.mark.slow
@@ -182,3 +182,16 @@ def test_a_stored_sweep_gives_its_table(release, tmp_path, capsys):
     assert [row[headings.index("e_warp")] for row in rows] == [f"{text}e-4" for text in STORED_ERRORS[release].split()]
     assert ("E_lai" in headings) == (release in ("20c94c1", "2b2c8b7")), "only these releases measured it"
     assert "coarse detail" not in headings and not any("-" in row for row in rows)
+
+
+@pytest.mark.parametrize("codes_at_alpha", [0.0, 0.25])
+def test_the_table_has_both_comparisons_and_says_if_alpha_never_bound(tmp_path, codes_at_alpha):
+    sweep_of(tmp_path, {"alpha=1": [4.5], "alpha=2": [4.5]})
+    for path, fraction in zip(tmp_path.glob("*/metrics.json"), (0.0, codes_at_alpha), strict=True):
+        document = json.loads(path.read_bytes())
+        document["moved"] = document["phase2"] | {"e_warp": 9.9e-4, "codes_at_alpha": fraction}
+        document["controls"]["warp_alone"] = document["direct"] | {"e_warp": 13.2e-4}
+        write_json(path, document)
+    [results] = summarise(jobs_table(read_jobs(tmp_path), read_metrics(tmp_path)))
+    assert results.cells.loc[1, ["before motion", "with motion", "change"]].tolist() == ["-50%", "-25%", "+10%"]
+    assert (ALPHA_UNUSED in results.note) == (codes_at_alpha == 0)

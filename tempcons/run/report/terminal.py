@@ -1,0 +1,28 @@
+"""The last screen of a run."""
+
+from tempcons.run.metrics.columns import columns_of
+from tempcons.run.metrics.identity import IDENTITY
+from tempcons.run.metrics.table import print_cells, print_table
+from tempcons.run.report.report import Run
+from tempcons.run.report.summary import ROWS, describe_gain, summary_table
+
+
+def print_metrics(run: Run) -> None:
+    """Print a run's summary, or its whole table if the user asked for more rows or columns."""
+    rows = run.summaries
+    has_extras = rows.keys() - ROWS or rows["direct"].keys() & IDENTITY
+    if has_extras or "lpips" not in run.result:
+        print_table(run.title, rows, columns_of(rows), baseline="direct")
+    else:
+        title = f"{run.title}: flicker (warping errors in 1e-4, lower is better) and its cost"
+        print_cells(title, summary_table(rows, run.inversion))
+    if gain := describe_gain(rows):
+        print(gain)
+    if run.are_references:
+        print("The table compares a few reference frames. phase=both measures neighbouring frames.")
+    if run.full:
+        before = run.face["direct"]["flicker_1"]
+        after = run.face["result"]["flicker_1"]
+        if before is not None and after is not None:
+            print(f"In the delivered video, flicker_1 goes from {before:.2f} to {after:.2f}. The source has 1.")
+    print()
