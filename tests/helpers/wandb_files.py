@@ -30,7 +30,8 @@ def read_run(folder: Path) -> OfflineRun:
     history = [_values(record.history.item) for record in records if record.HasField("history")]
     summary = _values(item for record in records for item in record.summary.update)
     axes = {record.metric.glob_name: record.metric.step_metric for record in records if record.HasField("metric")}
-    return OfflineRun(info, _values(info.config.update), history, summary, axes)
+    config = _values(info.config.update) | _values(item for record in records for item in record.config.update)
+    return OfflineRun(info, config, history, summary, axes)
 
 
 def _values(items: Iterable[Any]) -> dict[str, Any]:
