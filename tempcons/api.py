@@ -132,11 +132,14 @@ def steady(*arguments: Any, folder: str | Path | None = None) -> Any:
     """
     from tempcons.tools.deflicker.settings import is_setting, parse_steady_settings
 
-    videos, settings = [value for value in arguments if not is_setting(value)], list(filter(is_setting, arguments))
+    videos = [value for value in arguments if not is_setting(value)]
+    settings = list(filter(is_setting, arguments))
     if len(videos) not in (1, 2):
         finding = f"{len(videos)} videos" if videos else "no video"
         raise ConfigError("steady", f"{finding} given", "give the original and the edit, or only the edit")
-    original, edited, config = videos[0] if len(videos) == 2 else None, videos[-1], parse_steady_settings(settings)
+    original = videos[0] if len(videos) == 2 else None
+    edited = videos[-1]
+    config = parse_steady_settings(settings)
     if not all(isinstance(video, str | PathLike) for video in videos):
         from tempcons.tools.deflicker.in_memory import steady_in_memory
 

@@ -142,7 +142,8 @@ def make_consistent(
     with explain_memory(method.phases.trainer.name, has_own_codes=True), method.open_log(folder) as run_log:
         outcome = method.run(run_log)
         run_log.log_results(outcome.metrics, {})
-    tuned, refined = unwrapped(outcome.last.generator), outcome.last.codes.to(codes.device)
+    tuned = unwrapped(outcome.last.generator)
+    refined = outcome.last.codes.to(codes.device)
     frames = render_images(tuned, refined, method.family.device)
     flows = None if (flows := outcome.flows) is None else flows.to(codes.device)
     return Consistent(refined, tuned, frames, outcome.metrics, outcome.direct.frame_ids.tolist(), outcome, flows)
@@ -172,7 +173,8 @@ def load(folder: str | Path, generator: nn.Module | str | Path | None = None, la
     device = device_of(generator)
     stored = read_result(folder := Path(folder).expanduser(), generator, layer, device)
     codes = stored.codes.to(device)
-    frames, origin = render_images(stored.generator, codes, codes.device), folder.resolve() if stored.metrics else None
+    frames = render_images(stored.generator, codes, codes.device)
+    origin = folder.resolve() if stored.metrics else None
     flows = None if stored.flows is None else stored.flows.to(device)
     return Consistent(codes, stored.generator, frames, dict(stored.metrics), list(stored.frame_ids), origin, flows)
 

@@ -27,7 +27,9 @@ class TempconsError(Exception):
     """
 
     def __init__(self, stage: str, what: str, hint: str = "") -> None:
-        self.stage, self.what, self.hint = stage, what, hint
+        self.stage = stage
+        self.what = what
+        self.hint = hint
         super().__init__(f"{stage}: {what}" + (f"; {hint}" if hint else ""))
 
     def __reduce__(self) -> tuple:
@@ -129,6 +131,7 @@ def check_images(tensor: Tensor, name: str) -> None:
 
 def check_range(tensor: Tensor, low: float, high: float, name: str, slack: float = 1e-3) -> None:
     """Raise ValueError if values leave [low, high]; catches images on 0..255 or [0, 1] scales."""
-    smallest, largest = tensor.min().item(), tensor.max().item()
+    smallest = tensor.min().item()
+    largest = tensor.max().item()
     if not (smallest >= low - slack and largest <= high + slack):
         raise ValueError(f"{name} must lie in [{low}, {high}], got [{smallest:.4g}, {largest:.4g}]")

@@ -24,7 +24,9 @@ def test_edit_returns_paths_and_metrics(tmp_path):
     points.rename(tmp_path / "points.npy")
     with random_weights(tmp_path):
         result = tempcons.edit(clip, *quick, *paths, edit="beard", folder=home / "result")
-    assert result.folder == home / "result" and result.video.stat().st_size and result.report.stat().st_size
+    assert result.folder == home / "result"
+    assert result.video.stat().st_size
+    assert result.report.stat().st_size
     assert result.metrics["e_warp"] >= 0
 
 
@@ -36,7 +38,8 @@ def test_several_edits_at_once(monkeypatch, tmp_path):
             "demo", f"output.root={tmp_path}", *([] if keywords else ["edit.stack=[smile,beard]"]), **keywords
         )
         config, folder = run.call_args.args
-        assert config.edit.name == "smile+beard" and folder == result.folder
+        assert config.edit.name == "smile+beard"
+        assert folder == result.folder
     assert len({call.args[1] for call in run.call_args_list}) == 2
 
 
@@ -82,7 +85,8 @@ def test_a_users_own_file_named_latest_is_kept(tmp_path, caplog, kind):
     make[kind]()
     before = latest.lstat().st_ino
     point_latest(tmp_path / "first", tmp_path)
-    assert latest.lstat().st_ino == before and not list(tmp_path.glob(".latest*"))
+    assert latest.lstat().st_ino == before
+    assert not list(tmp_path.glob(".latest*"))
     assert "latest isn't a link to a run" in caplog.text
 
 

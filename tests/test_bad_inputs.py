@@ -237,6 +237,8 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 @pytest.mark.parametrize("command", CASES, ids=lambda command: command[:60])
 def test_bad_input_gives_a_one_line_error(folder, capsys, command):
     ended = train([*BASE_SETTINGS.split(), *shlex.split(command)], capsys, folder)
-    assert ended.code == 1 and re.fullmatch(r"error: [\w() ]+: .+; .+\n", ended.err), ended
+    assert ended.code == 1, ended
+    assert re.fullmatch(r"error: [\w() ]+: .+; .+\n", ended.err), ended
     assert re.search(CASES[command], ended.err), ended.err
-    assert not (folder / "outputs" / "latest").exists() and not (folder / "it_ran").exists()
+    assert not (folder / "outputs" / "latest").exists()
+    assert not (folder / "it_ran").exists()

@@ -64,7 +64,8 @@ def test_edit_restores_the_process(edit, error, monkeypatch, tmp_path, caplog, r
     request.addfinalizer(partial(torch.set_num_threads, torch.get_num_threads()))
     torch.set_num_threads(2)  # the run takes one; with two, its threads would spin while other tests use the cores
     with torch.inference_mode(), torch.autocast("cpu"):
-        before, threads = process_state(), set(threading.enumerate())
+        before = process_state()
+        threads = set(threading.enumerate())
         with pytest.raises(error) if error else nullcontext():
             assert edit("trainer.num_threads=1", f"output.cache={tmp_path}").metrics["lpips"] > 0
         assert process_state() == before
@@ -72,7 +73,9 @@ def test_edit_restores_the_process(edit, error, monkeypatch, tmp_path, caplog, r
 
 
 def test_the_other_functions_restore_the_process(edit, tmp_path):
-    clip, root, before = edit.args[0], f"output.root={tmp_path}", process_state()
+    clip = edit.args[0]
+    root = f"output.root={tmp_path}"
+    before = process_state()
     assert tempcons.steady(clip, root, f"output.cache={tmp_path}").video.exists()
     for call in (partial(tempcons.frame, "none.mp4"), partial(tempcons.paint, clip, "none.png")):
         with pytest.raises(TempconsError):
@@ -99,7 +102,8 @@ def test_the_callers_wandb_run_stays_open_and_its_own(edit, variables, tmp_path,
 
 
 def test_edit_runs_inside_a_hydra_application(edit, tmp_path, monkeypatch):
-    store, results = ConfigStore.instance(), []
+    store = ConfigStore.instance()
+    results = []
     monkeypatch.setattr(store, "repo", dict(store.repo))
     store.store("config", {"own": 1})
     monkeypatch.setattr(sys, "argv", ["own.py", f"hydra.run.dir={tmp_path}"])
@@ -107,7 +111,8 @@ def test_edit_runs_inside_a_hydra_application(edit, tmp_path, monkeypatch):
     @hydra.main(version_base=None, config_path=str(tmp_path), config_name="config")
     def main(_: object) -> None:
         results.append(edit("phase=direct", "logger.wandb=disabled"))
-        assert hydra.compose("config") == {"own": 1} and HydraConfig.get().runtime.output_dir == str(tmp_path)
+        assert hydra.compose("config") == {"own": 1}
+        assert HydraConfig.get().runtime.output_dir == str(tmp_path)
 
     with own_logging():
         main()

@@ -73,7 +73,8 @@ def source_words() -> set[str]:
 def setting_names(kind: Any, prefix: str = "") -> Iterator[str]:
     """Yield the dotted names of all leaves of a nested dataclass."""
     for field in settings_of(kind):
-        name, hint = prefix + field, get_type_hints(kind)[field]
+        name = prefix + field
+        hint = get_type_hints(kind)[field]
         nested = [option for option in (hint, *get_args(hint)) if dataclasses.is_dataclass(option)]
         nested = [option for option in nested if option not in (kind, Component)]
         if name not in NOT_SETTINGS:

@@ -56,7 +56,8 @@ class WorkBeginsError(Exception):
 @pytest.fixture(scope="module")
 def check(tmp_path_factory):
     """Return a function that checks one job, on a machine that has a GPU, all weights and the files of the examples."""
-    folder, checked = tmp_path_factory.mktemp("commands"), set()
+    folder = tmp_path_factory.mktemp("commands")
+    checked = set()
 
     def begin_work(*_):
         raise WorkBeginsError
@@ -112,7 +113,8 @@ def jobs_of(command: str) -> Iterator[tuple[str, ...]]:
 
 
 def test_the_commands_are_found():
-    assert "edit=nada_sketch phase=both" in README_COMMANDS and len(OTHER_COMMANDS) > 45
+    assert "edit=nada_sketch phase=both" in README_COMMANDS
+    assert len(OTHER_COMMANDS) > 45
     assert {f"-m 'experiment=[table{number},ravdess]'" for number in "123"} <= set(OTHER_COMMANDS)
 
 

@@ -121,18 +121,21 @@ def test_every_phase_in_both_domains(base, phase, edit):
         assert count_frames_and_audio(folder / f"{name}.mp4") == (rendered, 0)
     assert (folder / "full.mp4").exists() == (phase == "full")
     assert phase != "full" or count_frames_and_audio(folder / "full.mp4") == (FRAMES, 1)
-    assert (folder / "report.html").stat().st_size and (base.folder / "outputs" / "latest").resolve() == folder
+    assert (folder / "report.html").stat().st_size
+    assert (base.folder / "outputs" / "latest").resolve() == folder
 
 
 @pytest.mark.parametrize("edit", ["smile", "nada_sketch"])
 def test_a_result_loads_without_the_cache(base, edit, request):
-    folder, cache = base.run(f"{edit}_stored", f"edit={edit}", "phase=both"), base.folder / "cache"
+    folder = base.run(f"{edit}_stored", f"edit={edit}", "phase=both")
+    cache = base.folder / "cache"
     stages = [step for step in read(folder, "manifest.json")["steps"] if step["step"] in ("phase2", "motion")]
     rendered, moved = (np.load(Path(stage["path"], "frames.npy")) for stage in stages)  # before they are encoded
     request.addfinalizer(partial(cache.rename(cache.with_name("moved")).rename, cache))
     result = tempcons.load(folder)
     assert np.abs(to_frames(result.frames) - rendered.astype(int)).max() <= 1
-    assert np.abs(to_frames(result.moved_frames) - moved.astype(int)).max() <= 2 and not np.array_equal(rendered, moved)
+    assert np.abs(to_frames(result.moved_frames) - moved.astype(int)).max() <= 2
+    assert not np.array_equal(rendered, moved)
     assert result.frames[:1].equal(result.generator(result.codes[:1]).clamp(-1, 1))
     assert result.frame_ids == list(range(FRAMES))
     assert result.metrics["e_warp"] == read(folder, "metrics.json")["moved"]["e_warp"]
@@ -143,7 +146,8 @@ def test_each_layer_of_a_stack_loads(base):
     layers = {name: tempcons.load(folder, layer=name) for name in ("older", "surprised")}
     assert not layers["older"].codes[0].equal(layers["surprised"].codes[0])
     assert sorted(bool(result.metrics) for result in layers.values()) == [False, True]
-    assert tempcons.load(folder).metrics and "<video" in tempcons.load(folder, layer=1)._repr_html_()
+    assert tempcons.load(folder).metrics
+    assert "<video" in tempcons.load(folder, layer=1)._repr_html_()
     with pytest.raises(InputError, match=r"has no layer 2; its layers are 0 \(\w+\), 1 \(\w+\)$"):
         tempcons.load(folder, layer=2)
 
@@ -157,9 +161,9 @@ def test_the_terminal_shows_a_line_for_each_stage_and_the_file_has_all(base, cap
         *("composite and encode", "metrics and report"),
     ]
     lines = ended.out.splitlines()
-    assert (
-        len(lines) < 45 and not any("[INFO]" in line for line in lines) and "(1 epoch, at most 2 steps per" in ended.out
-    )
+    assert len(lines) < 45
+    assert not any("[INFO]" in line for line in lines)
+    assert "(1 epoch, at most 2 steps per" in ended.out
     assert all(len(line) <= 100 for line in lines if str(base.folder) not in line)
     assert "[tempcons.base.cache.stages][INFO] - metrics: " in (folder / "train.log").read_text(encoding="utf-8")
 
@@ -169,9 +173,8 @@ def test_half_precision_is_close_to_single_precision(base):
         read(base.run(p, "phase=both", "seed=5", "clip.num_frames=2", f"trainer.precision={p}"), "metrics.json")
         for p in ("32-true", "bf16-mixed")
     )
-    assert half != single and half["phase2"]["sharpness_abs"] == pytest.approx(
-        single["phase2"]["sharpness_abs"], rel=0.2
-    )
+    assert half != single
+    assert half["phase2"]["sharpness_abs"] == pytest.approx(single["phase2"]["sharpness_abs"], rel=0.2)
 
 
 def test_identity_is_measured_if_asked_for(base, monkeypatch):
@@ -191,7 +194,8 @@ def test_a_draft_is_a_whole_video_and_its_codes_are_reused(base):
     assert count_frames_and_audio(draft / "full.mp4") == (FRAMES, 1)
     full = base.run("after_the_draft", *settings)
     reused = {step["step"]: step["reused"] for step in read(full, "manifest.json")["steps"]}
-    assert reused["codes"] and not reused["invert"]
+    assert reused["codes"]
+    assert not reused["invert"]
 
 
 def test_a_second_run_is_cached_and_gives_the_same_metrics(base, first):
@@ -279,8 +283,10 @@ def test_the_evaluation_reuses_the_direct_edit(base):
 def test_an_effect_is_delivered_and_measured_without_an_inversion(base):
     folder = base.run("effect", "edit=stack", "edit.stack=[freckles and red lipstick]")
     stages = {step["step"] for step in read(folder, "manifest.json")["steps"]}
-    assert "align" in stages and not stages & {"codes", "invert", "edit"}
-    assert count_frames_and_audio(folder / "full.mp4") == (FRAMES, 1) and (folder / "filter.safetensors").exists()
+    assert "align" in stages
+    assert not stages & {"codes", "invert", "edit"}
+    assert count_frames_and_audio(folder / "full.mp4") == (FRAMES, 1)
+    assert (folder / "filter.safetensors").exists()
     assert math.isfinite(read(folder, "metrics.json")["direct"]["e_warp"])
 
 

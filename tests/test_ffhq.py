@@ -43,9 +43,11 @@ SMALL_NETWORKS = (
 def test_the_papers_settings():
     config = parsed("family=ffhq", "edit=eyeglasses", "phase=both")
     assert (config.recipe.recipe, config.recipe.alpha) == ("paper", 0.12)
-    assert isinstance(config.inversion, PTI) and config.inversion.encoder == "e4e"
+    assert isinstance(config.inversion, PTI)
+    assert config.inversion.encoder == "e4e"
     pivotal = config.inversion.pivotal
-    assert pivotal is not None and steps_for(150, pivotal.steps, growth=1) == 200 * 150
+    assert pivotal is not None
+    assert steps_for(150, pivotal.steps, growth=1) == 200 * 150
     needed = ["alexnet", "raft-large", "raft-small", "stylegan2-ada-ffhq", "e4e-ffhq", "styleclip-eyeglasses"]
     assert config.official_weights() == [*needed, "face-mesh", "eye-landmarks", "person-segmenter"]
 
@@ -56,7 +58,8 @@ def test_the_papers_settings():
 )
 def test_in_domain_edits_accept_every_inversion(inversion, encoder):
     config = parsed("family=ffhq", "edit=smile", f"inversion={inversion}")
-    assert config.inversion.encoder == encoder and set(config.official_weights()) <= set(registry.entries())
+    assert config.inversion.encoder == encoder
+    assert set(config.official_weights()) <= set(registry.entries())
 
 
 def test_all_missing_weights_are_listed_before_any_stage(tmp_path, monkeypatch):
@@ -150,7 +153,8 @@ def test_out_of_domain(base):
 def test_the_motion_step_reaches_the_delivered_video(base, settings):
     tuning = ["stitch.tuning.steps=1"] * ("tuned" in settings)
     metrics, steps, _ = run(base, "moved", *settings.split(), *tuning)
-    assert "motion" in steps and metrics["moved"]["distance"] != metrics["phase2"]["distance"]
+    assert "motion" in steps
+    assert metrics["moved"]["distance"] != metrics["phase2"]["distance"]
     assert math.isfinite(metrics["full_frames"]["result"]["change"])
 
 
@@ -176,13 +180,16 @@ def test_a_direction_with_other_inversions(base, inversion):
 
 def test_the_simulated_gpu_rejects_mixed_devices():
     with pretended_gpu():
-        on_cpu, on_gpu = torch.ones(3), torch.ones(3, device="cuda")
-        assert (on_gpu + 1).device.type == "cuda" and (on_gpu.cpu() + on_cpu).device.type == "cpu"
+        on_cpu = torch.ones(3)
+        on_gpu = torch.ones(3, device="cuda")
+        assert (on_gpu + 1).device.type == "cuda"
+        assert (on_gpu.cpu() + on_cpu).device.type == "cpu"
         with pytest.raises(RuntimeError, match="same device"):
             on_cpu + on_gpu
         with pytest.raises(TypeError, match="numpy"):
             on_gpu.numpy()
-    assert torch.ones(3).device.type == "cpu" and not torch.cuda.is_available()
+    assert torch.ones(3).device.type == "cpu"
+    assert not torch.cuda.is_available()
 
 
 @pytest.mark.slow

@@ -78,13 +78,17 @@ def run(tmp_path_factory) -> Iterator[Callable[..., Scores]]:
 @pytest.mark.parametrize("recipe", [pytest.param("tempcons", marks=pytest.mark.journey), "paper"])
 def test_the_phases_lower_flicker_and_keep_sharpness_and_motion(run, recipe):
     scores = run(recipe, last="moved" if recipe == "tempcons" else "phase2")
-    assert scores.e_warp < MAX_E_WARP and scores.sharpness > MIN_SHARPNESS and scores.motion > MIN_MOTION
+    assert scores.e_warp < MAX_E_WARP
+    assert scores.sharpness > MIN_SHARPNESS
+    assert scores.motion > MIN_MOTION
 
 
 def test_phase_2_alone_lowers_flicker(run):
     """In the default recipe, phase 1 removes most of the codes' errors, which would hide a fault in phase 2."""
     scores = run("tempcons", "phase=generator", NO_WARP)
-    assert scores.e_warp < MAX_E_WARP and scores.sharpness > MIN_SHARPNESS and scores.motion > MIN_MOTION
+    assert scores.e_warp < MAX_E_WARP
+    assert scores.sharpness > MIN_SHARPNESS
+    assert scores.motion > MIN_MOTION
 
 
 def test_phases_that_learn_nothing_lower_no_flicker(run):

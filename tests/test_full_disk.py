@@ -54,5 +54,6 @@ def test_a_disk_that_fills_up_gives_one_error(tmp_path, command, finished):
     assert {function: sorted(result["files"]) for function, result in results.items()} == finished
     for result in results.values():
         [error] = [line for line in result["err"].splitlines() if line.startswith("error:")]
-        assert "No space left on device" in error and "Traceback" not in result["err"]
+        assert "No space left on device" in error
+        assert "Traceback" not in result["err"]
         assert (result["code"], result["code_with_space"]) == (1, 0)

@@ -48,7 +48,8 @@ def test_the_documented_settings_differ_from_a_gpus_default_only_in_the_device(e
     on_cpu = in_effect(parsed(*EDITS[edit], *documented_settings()), CPU)
     monkeypatch.setattr("tempcons.networks.training.gpu.gpu_problem", lambda: None)
     on_gpu = in_effect(parsed(*EDITS[edit]), GPU)
-    assert on_cpu.composed == on_gpu.composed and on_cpu == on_gpu
+    assert on_cpu.composed == on_gpu.composed
+    assert on_cpu == on_gpu
     assert (on_gpu.family.size, on_gpu.composed["budget"]["name"]) == (512, "thorough")
 
 
@@ -79,7 +80,8 @@ def test_a_cpu_repeats_the_run_of_a_gpu(tmp_path):
             run(tmp_path / "gpu", *settings)
     for name in ("edit", "phase1", "phase2"):
         (cpu_inputs, cpu_frames), (gpu_inputs, gpu_frames) = (stage(tmp_path / side, name) for side in ("cpu", "gpu"))
-        assert cpu_inputs == gpu_inputs and np.abs(cpu_frames - gpu_frames).max() <= 1, name
+        assert cpu_inputs == gpu_inputs, name
+        assert np.abs(cpu_frames - gpu_frames).max() <= 1, name
     trained, direct = (stage(tmp_path / "cpu", name)[1] for name in ("phase2", "edit"))
     assert np.abs(cpu_frames - gpu_frames).mean() < 0.25 * np.abs(trained - direct).mean()
 
@@ -91,7 +93,8 @@ def test_the_real_networks_run_on_a_gpu_and_the_first_lines_say_how(tmp_path, ca
         metrics = run(tmp_path, "clip.num_frames=2", "metrics.every_epochs=0", "family.size=256", *EDITS["zombie"])
     first_lines = "\n".join(caplog.messages[:4])
     assert re.search(r"device: cuda \(.+, \d+ GB\), generator: 256 px, budget: thorough", first_lines)
-    assert metrics["phase2"]["lpips"] > 0 and metrics["full_frames"]["result"]["change"] > 1
+    assert metrics["phase2"]["lpips"] > 0
+    assert metrics["full_frames"]["result"]["change"] > 1
 
 
 @pytest.mark.parametrize(("gigabytes", "size", "batch"), [(4, 512, 8), (8, 1024, 4), (24, 512, 32), (1, 1024, 1)])
@@ -101,11 +104,14 @@ def test_a_batch_suits_the_memory(gigabytes, size, batch):
 
 @pytest.mark.gpu
 def test_frames_do_not_depend_on_the_batch_size(monkeypatch):
-    generator, batches = tiny_mobile(), []
-    codes, synthesis = tiny_codes(generator, 5), generator.synthesis
+    generator = tiny_mobile()
+    batches = []
+    codes = tiny_codes(generator, 5)
+    synthesis = generator.synthesis
     on_cpu = render_frames(generator, codes, None, CPU).take(slice(None)).astype(int)
     monkeypatch.setattr(generator, "synthesis", lambda batch: batches.append(len(batch)) or synthesis(batch))
     monkeypatch.setattr("tempcons.networks.render.MAX_BATCH_SIZE", 3)
     with a_gpu():
         on_gpu = render_frames(generator, codes, None, GPU).take(slice(None))
-    assert batches == [3, 2] and np.abs(on_gpu - on_cpu).max() <= 1
+    assert batches == [3, 2]
+    assert np.abs(on_gpu - on_cpu).max() <= 1

@@ -129,7 +129,8 @@ def test_the_hydra_requirement_excludes_the_vulnerable_version():
         Requirement, tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]["dependencies"]
     )
     [versions] = [requirement.specifier for requirement in requirements if requirement.name == "hydra-core"]
-    assert "1.3.3" not in versions and "1.3.4" in versions
+    assert "1.3.3" not in versions
+    assert "1.3.4" in versions
 
 
 @pytest.mark.parametrize(

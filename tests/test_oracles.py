@@ -123,7 +123,8 @@ def test_oracle_nvlabs_generator(path: Path) -> None:
     constructor = case.info["constructor"]
     clamp = constructor["synthesis_kwargs"].get("conv_clamp")
     checkpoint = recognise(case.state)
-    g, mean = build_generator(replace(checkpoint, options=constructor)), checkpoint.latent_avg
+    g = build_generator(replace(checkpoint, options=constructor))
+    mean = checkpoint.latent_avg
     assert (g.size, g.style_dim, g.z_dim) == (constructor["img_resolution"], constructor["w_dim"], constructor["z_dim"])
     assert g.conv_clamp == clamp
     z, cutoff = case.inputs["z"], case.info["truncation_cutoff"]
@@ -180,7 +181,8 @@ def test_oracle_raft(path: Path) -> None:
     size = "large" if "large" in path.name else "small"
     state = fill_by_rule(manifest_state(f"manifest_raft_{size}_original"), case.info["state_rule"])
     network = torchvision_raft(size, state)
-    first, second = images(case.inputs["image1_uint8"]), images(case.inputs["image2_uint8"])
+    first = images(case.inputs["image1_uint8"])
+    second = images(case.inputs["image2_uint8"])
     updates = case.number_in_calls("iters")
     flows = network(first, second, num_flow_updates=updates)
     case.close("flow_up", flows[-1])
@@ -222,7 +224,8 @@ def test_oracle_manifest_loads_at_full_size(name: str) -> None:
 
 def test_oracle_manifest_nvlabs_1024_fits_the_generator() -> None:
     checkpoint = recognise(manifest_state("manifest_nvlabs_1024", device="meta"))
-    assert checkpoint.latent_avg is not None and checkpoint.latent_avg.shape == (512,)
+    assert checkpoint.latent_avg is not None
+    assert checkpoint.latent_avg.shape == (512,)
     network = on_meta(lambda: Generator(**generator_settings(checkpoint.generator)))
     assert (network.size, network.channels) == (1024, CHANNELS)
     assert list(network.load_state_dict(checkpoint.generator, assign=True)) == [[], []]

@@ -34,10 +34,12 @@ def train(capsys):
 
 def scalars(path: Path) -> pd.DataFrame:
     """Read a TensorBoard file: each record is a length, a checksum, an event and another checksum."""
-    data, rows = path.read_bytes(), []
+    data = path.read_bytes()
+    rows = []
     while data:
         [length] = struct.unpack("<Q", data[:8])
-        event, data = Event.FromString(data[12 : 12 + length]), data[16 + length :]
+        event = Event.FromString(data[12 : 12 + length])
+        data = data[16 + length :]
         rows += [{"step": event.step, value.tag: value.simple_value} for value in event.summary.value]
     return pd.DataFrame(rows)
 
@@ -47,9 +49,11 @@ def test_a_run_uses_them_all_and_every_logger_gets_the_same(folder, train):
     baseline = "+baselines.damped._target_=damped.Damped +baselines.damped.weight=0.5"
     lightning = "logger=[csv,tensorboard] +trainer.profiler=simple +trainer.gradient_clip_val=1"
     printed = train(folder, f"{OWN} {QUICK} {baseline} {lightning} trainer.precision=bf16-mixed hydra.run.dir=run")
-    assert printed.count("FIT Profiler Report") == 2 and not (folder / "run" / "wandb").exists()
+    assert printed.count("FIT Profiler Report") == 2
+    assert not (folder / "run" / "wandb").exists()
     metrics = json.loads((folder / "run" / "metrics.json").read_bytes())
-    assert metrics["phase2"]["distance"] > 0 and metrics["damped"]["e_warp"] < metrics["direct"]["e_warp"]
+    assert metrics["phase2"]["distance"] > 0
+    assert metrics["damped"]["e_warp"] < metrics["direct"]["e_warp"]
     curves = pd.read_csv(folder / "run" / "curves.csv")
     assert set(curves.dropna(subset="train/loss_l1")["train/phase"]) == {2}
     [events] = (folder / "run" / "tensorboard").glob("events.*")
@@ -68,7 +72,8 @@ def test_a_run_uses_them_all_and_every_logger_gets_the_same(folder, train):
 def test_they_reach_other_processes(folder, train):
     train(folder, f"{OWN} {QUICK} phase=generator logger=csv trainer=cpu trainer.devices=2 hydra.run.dir=two")
     logged = pd.read_csv(folder / "two" / "csv" / "metrics.csv")
-    assert logged["train/loss_l1"].count() == 3 and logged["phase2-weight_norm"].count() == 1
+    assert logged["train/loss_l1"].count() == 3
+    assert logged["phase2-weight_norm"].count() == 1
 
 
 @pytest.mark.slow

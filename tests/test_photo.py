@@ -36,12 +36,17 @@ def test_a_photo_gives_one_picture(tmp_path, capsys, name):
     latest = tmp_path / "outputs" / "latest"
     assert leads_to_run(latest), "the next run wouldn't be the latest"
     weights = json.loads((latest / "manifest.json").read_text(encoding="utf-8"))["weights"]
-    assert weights and all(network["licence"] for network in weights)
+    assert weights
+    assert all(network["licence"] for network in weights)
     [path] = latest.glob("full.*")
-    assert path.suffix == name[2:].lower() and f"{path.name}\n" in ended.out
+    assert path.suffix == name[2:].lower()
+    assert f"{path.name}\n" in ended.out
     with Image.open(path) as picture, Image.open(tmp_path / name) as source:
         changed = np.abs(np.asarray(picture, float) - ImageOps.exif_transpose(source)).max(2) > 30
-        assert picture.size == (128, 96) and changed.any() and not changed[:, 80:].any()
-        assert picture.getexif()[CAMERA] == "a camera" and 0x0112 not in picture.getexif()
+        assert picture.size == (128, 96)
+        assert changed.any()
+        assert not changed[:, 80:].any()
+        assert picture.getexif()[CAMERA] == "a camera"
+        assert 0x0112 not in picture.getexif()
         assert picture.info["icc_profile"] == PROFILE
         assert COMMENT in str(picture.info.get("comment", picture.info.get("Comment")))

@@ -16,7 +16,9 @@ PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md")), *sorted((ROO
 @pytest.mark.parametrize("name", tempcons.__all__)
 def test_a_public_name_is_defined_and_documented(name):
     value = getattr(tempcons, name)
-    assert value.__name__ == name and value.__doc__ and name in dir(tempcons)
+    assert value.__name__ == name
+    assert value.__doc__
+    assert name in dir(tempcons)
 
 
 def test_type_checkers_may_read_the_package():

@@ -32,13 +32,15 @@ def test_the_command_starts_where_argparse_validates_help_texts(monkeypatch, cap
     monkeypatch.setattr(sys, "argv", ["tempcons", "--hydra-help"])
     with pytest.raises(SystemExit) as stop:
         main()
-    assert stop.value.code == 0 and "--shell-completion" in capsys.readouterr().out
+    assert stop.value.code == 0
+    assert "--shell-completion" in capsys.readouterr().out
     with pytest.raises(ValueError, match="badly formed"):  # other parsers keep the check
         argparse.ArgumentParser().add_argument("--other", help=object())  # type: ignore[arg-type]
 
 
 def test_the_check_stays_off_until_the_last_of_two_threads_has_left():
-    first, second = lazy_help_allowed(), lazy_help_allowed()
+    first = lazy_help_allowed()
+    second = lazy_help_allowed()
     first.__enter__()
     second.__enter__()
     first.__exit__(None, None, None)
@@ -77,7 +79,8 @@ def test_make_says_what_to_install(tmp_path, prelude, message):
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     process = make_setup(python, tmp_path / "venv")
     oldest, excluded = project["requires-python"].removeprefix(">=").split(",<3.")
-    assert process.returncode and message.format(oldest=oldest, newest=f"3.{int(excluded) - 1}") in process.stderr
+    assert process.returncode
+    assert message.format(oldest=oldest, newest=f"3.{int(excluded) - 1}") in process.stderr
     assert "ran" not in process.stdout.split()
 
 
@@ -95,11 +98,15 @@ def test_make_replaces_an_environment_that_is_too_old_or_broken(tmp_path, prelud
 @needs_make
 def test_make_does_not_clear_a_folder_that_is_not_a_venv(tmp_path):
     process = make_setup(fake_python(tmp_path / "python"), tmp_path)
-    assert process.returncode and "is not a virtual environment" in process.stderr and "--clear" not in process.stdout
+    assert process.returncode
+    assert "is not a virtual environment" in process.stderr
+    assert "--clear" not in process.stdout
 
 
 @needs_make
 def test_the_demo_installs_no_tools_and_can_take_the_cpu_build(tmp_path):
     command = ["make", "--dry-run", "demo", f"VENV={tmp_path}/venv", "UV=", "TORCH=cpu"]
     steps = subprocess.check_output(command, cwd=ROOT, encoding="utf-8")
-    assert "--torch-backend=cpu" in steps and "[dev]" not in steps and "train.py" in steps
+    assert "--torch-backend=cpu" in steps
+    assert "[dev]" not in steps
+    assert "train.py" in steps

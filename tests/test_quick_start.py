@@ -42,4 +42,5 @@ def test_help_and_errors_need_no_pytorch(tmp_path):
 
 def test_the_quick_help_is_the_one_that_hydra_prints():
     quick, hydra = (subprocess.check_output([sys.executable, ROOT / "train.py", *a, "--help"]) for a in ([], ["train"]))
-    assert quick == hydra and b"nada_sketch" in quick
+    assert quick == hydra
+    assert b"nada_sketch" in quick

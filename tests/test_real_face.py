@@ -63,15 +63,19 @@ def geometry_of(person, context, frames, name):
 @pytest.mark.parametrize("edit", ["beard", "older", "eyeglasses"])
 def test_an_edit_shows_in_all_frames_and_keeps_the_lips(person, context, edit):
     summary = scores(person, edited_frames(person, context, edit).stream())
-    assert summary["change"] > 4 and summary["weakest"] > 0.5
-    assert summary["lip_sync"] > 0.9 and summary["lip_motion"] > 0.7
+    assert summary["change"] > 4
+    assert summary["weakest"] > 0.5
+    assert summary["lip_sync"] > 0.9
+    assert summary["lip_motion"] > 0.7
 
 
 def test_older_keeps_the_hue_of_the_skin(person, context):
-    before, after = person.clip.frames.take(0), edited_frames(person, context, "older").take(0)
+    before = person.clip.frames.take(0)
+    after = edited_frames(person, context, "older").take(0)
     cheeks = silhouette(person.geometry.points[0][[117, 346, 411, 187]], before.shape[:2]) > 0.5
     red, _, blue = np.log(after[cheeks] / before[cheeks]).T
-    assert red.std() > 0.02 and np.abs(red - blue).mean() < 0.04
+    assert red.std() > 0.02
+    assert np.abs(red - blue).mean() < 0.04
 
 
 def test_the_metrics_detect_a_drop_out(person, context):
@@ -79,11 +83,13 @@ def test_the_metrics_detect_a_drop_out(person, context):
     steady = scores(person, frames)
     frames[5] = person.clip.frames.take(5)
     broken = scores(person, frames)
-    assert broken["weakest"] == 0 and broken["flicker_1"] > 2 * steady["flicker_1"]
+    assert broken["weakest"] == 0
+    assert broken["flicker_1"] > 2 * steady["flicker_1"]
 
 
 def test_the_page_previews_the_glasses_that_a_run_delivers(person, context):
-    source, exported = person.clip.frames.take(4).astype(int), edited_frames(person, context, "eyeglasses").take(4)
+    source = person.clip.frames.take(4).astype(int)
+    exported = edited_frames(person, context, "eyeglasses").take(4)
     preview = FrameEditor(person, context, parsed().stitch).draw(
         int(person.clip.frame_ids[4]), parsed("edit=eyeglasses").edit
     )
@@ -97,7 +103,8 @@ def test_the_mesh_of_a_noisy_still_is_steady_and_a_lost_face_is_found_again(pers
     still = replace(person.aligned, landmarks=person.aligned.landmarks[[0] * len(frames)])
     geometry = estimate_geometry(replace(person.clip, frames=Frames(frames), key="still"), still, context.cache)
     assert np.linalg.norm(np.diff(geometry.points[:7, :, :2], axis=0), axis=2).mean() < 0.15
-    assert geometry.confidence[8:10].max() < 0.1 and geometry.confidence[10:].min() > 0.8
+    assert geometry.confidence[8:10].max() < 0.1
+    assert geometry.confidence[10:].min() > 0.8
 
 
 @pytest.mark.parametrize("light", [(1, 1, 1), (0.15, 0.2, 0.4)], ids=["daylight", "dim blue"])
@@ -106,7 +113,8 @@ def test_an_object_is_an_occluder_but_lighting_is_not(person, context, light):
     cv2.circle(frames[3], person.geometry.points[3, mesh.CHIN, :2].astype(int) - [0, 15], 28, (190, 30, 60), -1)
     geometry = geometry_of(person, context, (frames * light).astype(np.uint8), f"object {light}")
     x, y = geometry.in_masks(3)[199, :2].astype(int)
-    assert geometry.masks(3).occluder[y, x] > 0.7 and geometry.masks(8).occluder[y, x] < 0.25
+    assert geometry.masks(3).occluder[y, x] > 0.7
+    assert geometry.masks(8).occluder[y, x] < 0.25
 
 
 def test_editing_all_faces_fails_on_a_clip_without_faces(person, context):
@@ -120,7 +128,8 @@ def test_a_prompt_about_the_hairs_colour_changes_no_face(person, context):
     edited = edit_person(person, config.edit, config.stitch, lambda layer: None, person.clip, context)
     change = edited.clip.frames.take(0).astype(np.float32) - person.clip.frames.take(0)
     face = silhouette(person.geometry.points[0], change.shape[:2]) > 0.5
-    assert np.abs(change[face]).mean() < 2 and (change[..., 2] - change[..., 0] > 40).sum() > 0.2 * face.sum()
+    assert np.abs(change[face]).mean() < 2
+    assert (change[..., 2] - change[..., 0] > 40).sum() > 0.2 * face.sum()
 
 
 @pytest.mark.parametrize(

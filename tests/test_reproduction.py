@@ -74,7 +74,8 @@ def test_the_three_tables(folder, capsys):
         for number, clips in CLIPS.items()
     }
     reason = "left out 2 jobs: styleclip-beard has no public weights"
-    assert reason in sweeps["2"].err and "8 done, 2 skipped" in sweeps["2"].err
+    assert reason in sweeps["2"].err
+    assert "8 done, 2 skipped" in sweeps["2"].err
     assert (
         "latent_transformer is left out, as it has no public weights for edit=angry"
         in sweeps["2"].out + sweeps["2"].err
@@ -83,7 +84,8 @@ def test_the_three_tables(folder, capsys):
     for number in "123":
         command = printed(f"sweep paper .* --table {number}")
         shown = run(command, folder, capsys)
-        assert "e_warp (paper)" in shown.out and (reason in shown.err) == (number == "2")
+        assert "e_warp (paper)" in shown.out
+        assert (reason in shown.err) == (number == "2")
         assert re.search(f"table ?{number}", shown.out.splitlines()[0]), "the first line names a command for this table"
         table = pd.DataFrame(csv.DictReader(run([*command, "--format=csv"], folder, capsys).out.splitlines()[1:]))
         table = table[table["e_warp (paper)"] != ""]
@@ -134,5 +136,6 @@ def test_a_users_beard_mapper_and_the_literal_recipe_complete_a_row(folder, caps
 def test_the_weights_of_a_whole_table_are_fetched(folder, capsys, monkeypatch, number, needed):
     monkeypatch.setattr("tempcons.commands.weights.fetch", (fetched := []).extend)
     ended = run(printed(f"fetch --for .*table{number}"), folder, capsys)
-    assert needed in fetched and all(registry.entry(name).sources for name in fetched)
+    assert needed in fetched
+    assert all(registry.entry(name).sources for name in fetched)
     assert ("left out edit=beard" in ended.err) == (number == "2")

@@ -31,7 +31,9 @@ def decoder() -> nn.Module:
 def saved(tmp_path_factory):
     """The original generator, its result, and the folder of that."""
     torch.manual_seed(0)
-    folder, generator, codes = tmp_path_factory.mktemp("saved"), decoder(), torch.randn(1, 16) + torch.randn(4, 16) / 9
+    folder = tmp_path_factory.mktemp("saved")
+    generator = decoder()
+    codes = torch.randn(1, 16) + torch.randn(4, 16) / 9
     quick = "phase1.steps=1", "phase2.steps=2", "min_sharpness=0", "flow=dis"
     with random_weights(folder / "weights"):
         result = tempcons.make_consistent(generator, codes, *quick)
@@ -47,8 +49,11 @@ def test_a_saved_result_has_a_runs_files_and_loads_exactly(saved, tmp_path):
     assert sorted(weights) == ["weights.2.bias", "weights.2.weight"], "only what phase 2 has changed"
     before = copy.deepcopy(generator.state_dict())
     loaded = tempcons.load(tempcons.load(folder, generator).save(tmp_path), generator)
-    assert loaded.codes.equal(result.codes) and loaded.frames.equal(result.frames) and loaded.metrics == result.metrics
-    assert not loaded.generator[2].weight.equal(generator[2].weight) and generator[2].weight.equal(before["2.weight"])
+    assert loaded.codes.equal(result.codes)
+    assert loaded.frames.equal(result.frames)
+    assert loaded.metrics == result.metrics
+    assert not loaded.generator[2].weight.equal(generator[2].weight)
+    assert generator[2].weight.equal(before["2.weight"])
 
 
 @pytest.mark.parametrize(
@@ -74,7 +79,8 @@ def test_a_result_can_be_pickled(saved):
 def test_a_notebook_shows_the_videos_and_the_table(saved):
     generator, result, folder = saved
     for view in (result._repr_html_(), tempcons.load(folder, generator)._repr_html_()):
-        assert '<video src="data:video/mp4' in view and "after phase 2" in view
+        assert '<video src="data:video/mp4' in view
+        assert "after phase 2" in view
         assert f"{result.metrics['sharpness']:.3f}" in view
 
 

@@ -60,6 +60,7 @@ def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, c
 
 
 def test_an_error_in_a_worker_process_keeps_its_type_and_message(tmp_path):
-    edited, recipe = tiny_edited(), tiny_recipe(phase2=PhaseSettings(1e30, 1, steps=1))
+    edited = tiny_edited()
+    recipe = tiny_recipe(phase2=PhaseSettings(1e30, 1, steps=1))
     with pytest.raises(ConfigError, match="training diverged in epoch 1"):
         CachedPhases.of(edited, recipe, small_context(tmp_path, trainer=replace(CPU, devices=2))).run("generator")

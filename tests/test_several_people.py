@@ -61,16 +61,20 @@ def difference(folder: Path, *settings: str) -> np.ndarray:
 
 
 def test_each_person_gets_their_own_edit(folder) -> None:
-    left, right = difference(folder, "edit=smile", "align.face=0"), difference(folder, "edit=older", "align.face=1")
-    assert left[:, :, :WIDTH].any() and not left[:, :, WIDTH:].any()
-    assert right[:, :, WIDTH:].any() and not right[:, :, :WIDTH].any()
+    left = difference(folder, "edit=smile", "align.face=0")
+    right = difference(folder, "edit=older", "align.face=1")
+    assert left[:, :, :WIDTH].any()
+    assert not left[:, :, WIDTH:].any()
+    assert right[:, :, WIDTH:].any()
+    assert not right[:, :, :WIDTH].any()
     np.testing.assert_array_equal(difference(folder, "people=[smile,older]"), left + right)
     np.testing.assert_array_equal(difference(folder, "people=[older@270x90,smile@90x90]"), left + right)
 
 
 def test_everybody_gets_the_edit(folder) -> None:
     changed = difference(folder, "edit=smile", "align.face=all").any((0, 1, 3))
-    assert changed[:WIDTH].any() and changed[WIDTH:].any()
+    assert changed[:WIDTH].any()
+    assert changed[WIDTH:].any()
 
 
 @pytest.mark.parametrize("who", [["people=[smile,older]"], ["edit=smile", "align.face=all"]], ids=["each", "all"])
@@ -79,7 +83,8 @@ def test_all_people_in_a_photo_are_edited(folder, who) -> None:
     Image.fromarray(source).save(folder / "group.png")
     picture = run(folder, f"clip.path={folder}/group.png", *who) / "full.png"
     changed = (np.asarray(Image.open(picture)) != source).any((0, 2))
-    assert changed[:WIDTH].any() and changed[WIDTH:].any()
+    assert changed[:WIDTH].any()
+    assert changed[WIDTH:].any()
 
 
 @pytest.mark.parametrize(

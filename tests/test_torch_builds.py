@@ -56,14 +56,16 @@ def installer_calls(venv: Path, *variables: str, fails: bool = False) -> list[st
 def test_the_installation_prints_a_few_lines_and_logs_the_rest(venv, change):
     process = make_demo(venv, change)
     lines = [line for line in (process.stdout + process.stderr).splitlines() if "train.py" not in line]
-    assert 0 < len(lines) < 5 and all(line.startswith("setup: ") for line in lines)
+    assert 0 < len(lines) < 5
+    assert all(line.startswith("setup: ") for line in lines)
     assert "pip install" in (venv / "setup.log").read_text("utf-8")
 
 
 @needs_make
 def test_a_failed_installation_prints_its_whole_output_and_starts_no_run(venv):
     process = make_demo(venv, "--what-if=requirements.txt", "FAIL=*-e .")
-    assert process.returncode and process.stderr.startswith("Collecting torch\nNo space left\nerror: setup: ")
+    assert process.returncode
+    assert process.stderr.startswith("Collecting torch\nNo space left\nerror: setup: ")
     assert "train.py" not in process.stdout
 
 
@@ -72,12 +74,15 @@ def test_a_changed_build_replaces_the_old_one(venv):
     assert installer_calls(venv) == []
     for build in ("cpu", "cu126"):
         dry_run, removal, installation = installer_calls(venv, f"TORCH={build}")
-        assert "--dry-run" in dry_run and f"--torch-backend={build} " in dry_run
+        assert "--dry-run" in dry_run
+        assert f"--torch-backend={build} " in dry_run
         assert removal.partition("uninstall --yes ")[2].split() == ["torch", *BUILD]
-        assert f"--torch-backend={build} " in installation and "--dry-run" not in installation
+        assert f"--torch-backend={build} " in installation
+        assert "--dry-run" not in installation
         assert installer_calls(venv, f"TORCH={build}") == []
     removal, installation = installer_calls(venv, "TORCH=")
-    assert "uninstall" in removal and "--torch-backend" not in installation
+    assert "uninstall" in removal
+    assert "--torch-backend" not in installation
 
 
 @needs_make

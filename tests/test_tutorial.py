@@ -24,8 +24,11 @@ def commands(program: str) -> list[list[str]]:
 @pytest.mark.slow
 @pytest.mark.usefixtures("without_plots")
 def test_the_commands_run_and_print_what_is_shown(tmp_path, capsys, monkeypatch):
-    runs, actions, [[logs]] = commands("python train.py"), commands("tempcons sweep"), commands("wandb sync")
-    assert len(runs) == 3 and len(actions) == 3
+    runs = commands("python train.py")
+    actions = commands("tempcons sweep")
+    [[logs]] = commands("wandb sync")
+    assert len(runs) == 3
+    assert len(actions) == 3
     monkeypatch.setattr("tempcons.run.sweep.dashboard.save", save := Mock(return_value=""))  # it needs an account
     printed = []
     with own_folder(tmp_path), random_weights(tmp_path / "weights"), contextlib.chdir(tmp_path):
@@ -40,7 +43,8 @@ def test_the_commands_run_and_print_what_is_shown(tmp_path, capsys, monkeypatch)
 
     shown = "".join(re.findall(r"^```text\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL))
     words = set(re.findall(r"[a-z][a-z_]+", shown))
-    assert "e_warp" in words and words - set(re.findall(r"[a-z][a-z_]+", "".join(printed))) == set()
+    assert "e_warp" in words
+    assert words - set(re.findall(r"[a-z][a-z_]+", "".join(printed))) == set()
     assert [text.count("phase 2: done") for text in printed[:3]] == [1, 1, 1]  # each sweep's first job is cached
     assert len(list(tmp_path.glob(logs))) == 2
     for path in re.findall(r"`(outputs/[\w/]+\.html)`", PAGE):

@@ -41,7 +41,8 @@ PROCESSOR, HELP = "processor time", "--help"
 
 def long_clip(source: Path, frames: int, height: int, path: Path) -> Path:
     """Write a clip that loops forwards and backwards, centred in 16:9 frames with replicated borders."""
-    video, (height, width) = probe(source), even_size((height, height * 16 // 9))
+    video = probe(source)
+    height, width = even_size((height, height * 16 // 9))
     forwards = list(read_pyav(video, range(min(frames, len(video)))))
     scaled_width = min(width, round(height * video.size[1] / video.size[0]))
     sides = (width - scaled_width) // 2, (width - scaled_width + 1) // 2
@@ -101,7 +102,8 @@ def timed_filter(name: str, settings: Sequence[str], runs: int) -> pd.DataFrame:
 def timed_run(code: Path, settings: Sequence[str], scratch: Path) -> pd.Series:
     """Run the code in a folder; return the seconds of each step and in total, peak memory (Linux) and cache size."""
     with TemporaryDirectory(dir=scratch) as folder:
-        output, start = [f"output.root={folder}", f"output.cache={folder}/cache"], time.time()
+        output = [f"output.root={folder}", f"output.cache={folder}/cache"]
+        start = time.time()
         totals = timed_process([sys.executable, str(code / "train.py"), *output, *settings], code)
         totals[HELP] = timed_process([sys.executable, str(code / "train.py"), HELP], code)[WHOLE]
         results = Path(folder, "latest")

@@ -49,7 +49,8 @@ def apply_ffmpeg_filter(frames: np.ndarray, name: str, options: str, margin: int
     graph.link_nodes(source, graph.add(name, options), graph.add("buffersink")).configure()
     for t, pixels in enumerate(np.pad(frames, [(margin, margin), (0, 0), (0, 0), (0, 0)], "edge")):
         frame = av.VideoFrame.from_ndarray(pixels, format="rgb24").reformat(format="yuv444p")
-        frame.pts, frame.time_base = t, Fraction(1, 25)
+        frame.pts = t
+        frame.time_base = Fraction(1, 25)
         graph.push(frame)
     graph.push(None)
     for _ in frames:
@@ -94,7 +95,8 @@ def compare(args: argparse.Namespace, scratch: Path) -> dict[str, dict[str, floa
     seconds = bench.timed_process([sys.executable, str(ROOT / "train.py"), "steady", original, edited, *folders])
     result = remove_flicker(edited, original, parse_steady_settings(folders))  # from the cache, for its paired frames
     assert result.original is not None
-    size, edit = result.edit.frames.size, np.stack(list(result.edit.frames.stream()))
+    size = result.edit.frames.size
+    edit = np.stack(list(result.edit.frames.stream()))
     source = np.stack(list(result.original.frames(size)))
     scorer = SteadyScorer(source, edit)
     rows = {"edit": scorer.score(edit)}

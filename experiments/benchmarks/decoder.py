@@ -31,7 +31,9 @@ from tempcons.networks.module_generator import ModuleGenerator
 from tempcons.video.read import probe, read_pyav
 
 MODEL = "stabilityai/sd-vae-ft-mse"
-FRAMES, HEIGHT, WIDTH = range(10, 18), 96, 128
+FRAMES = range(10, 18)
+HEIGHT = 96
+WIDTH = 128
 LARGE_CODE = 4, 64, 64  # of an image of 512 px
 
 
@@ -48,7 +50,8 @@ def read_small(path: Path) -> np.ndarray:
     """Return the middle of a video's ``FRAMES`` as (T, HEIGHT, WIDTH, 3) uint8."""
     frames = np.stack(list(read_pyav(probe(path), FRAMES)))
     scale = min(frames.shape[1] / HEIGHT, frames.shape[2] / WIDTH)
-    height, width = int(scale * HEIGHT), int(scale * WIDTH)
+    height = int(scale * HEIGHT)
+    width = int(scale * WIDTH)
     top, left = (frames.shape[1] - height) // 2, (frames.shape[2] - width) // 2
     parts = frames[:, top : top + height, left : left + width]
     return np.stack([cv2.resize(part, (WIDTH, HEIGHT), interpolation=cv2.INTER_AREA) for part in parts])
@@ -83,7 +86,8 @@ def steadied_videos(source: np.ndarray, edit: np.ndarray, settings: list[str]) -
 
 def score(videos: dict[str, np.ndarray]) -> pd.DataFrame:
     """Return each video's metrics as fractions of those of the video "direct"."""
-    evaluator, rows = Evaluator(Frames(videos["direct"]), [DISFlow(), FarnebackFlow()], None, 0), {}
+    evaluator = Evaluator(Frames(videos["direct"]), [DISFlow(), FarnebackFlow()], None, 0)
+    rows = {}
     for name, video in videos.items():
         summary = evaluator.measure(Frames(video), name).summary
         errors = {"e_warp": summary["e_warp"], "e_warp_2": summary["second_flow"][FarnebackFlow.name]["e_warp"]}

@@ -45,7 +45,8 @@ def draw_hat(frame: np.ndarray, head: Head, felt: tuple[int, int, int] = FELT) -
         ..., None
     ]
     angle = np.linspace(0, 2 * np.pi, 97)
-    x, z = radius * np.sin(angle), 1.1 * radius * np.cos(angle)
+    x = radius * np.sin(angle)
+    z = 1.1 * radius * np.cos(angle)
     surface = head.pose.to_image(np.dstack([x, 0.04 * (radius - 1.4).clip(0) * (z**2 - x**2) - height, z]) + CENTRE)
     normals = np.cross(*np.gradient(surface, axis=(0, 1)))
     normals *= -np.sign(normals[..., 2:]) / (np.linalg.norm(normals, axis=2, keepdims=True) + 1e-9)

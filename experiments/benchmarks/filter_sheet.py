@@ -60,7 +60,9 @@ def colour_changes(before: np.ndarray, after: np.ndarray, head: Head) -> tuple[f
 
 def render_sheet(name: str, clips: Path, people: Sequence[str]) -> tuple[np.ndarray, np.ndarray]:
     """Return a filter's sheet, and the :func:`colour_changes` (N, 2) of each person."""
-    filter_, tiles, changes = find_filter(name), [], []
+    filter_ = find_filter(name)
+    tiles = []
+    changes = []
     for person in people:
         pixels, tracked = tracked_frame(clips, person, filter_.commercial_use)
         Renderer(filter_.layers).render(0, frame := RgbBuffer(pixels), [tracked])
@@ -81,7 +83,8 @@ def main(arguments: Sequence[str] | None = None) -> None:
     parser.add_argument("--out", type=Path, default=Path("runs/sheets"), help="default runs/sheets")
     parser.add_argument("--filters", nargs="+", default=[*READY_MADE, "hair:blue", "lipstick:nude", "beard:grey"])
     parser.add_argument("--people", nargs="+", default=PEOPLE, metavar="CLIP:FRAME")
-    options, rows = parser.parse_args(arguments), []
+    options = parser.parse_args(arguments)
+    rows = []
     for name in options.filters:
         sheet, changes = render_sheet(name, options.clips, options.people)
         options.out.mkdir(parents=True, exist_ok=True)

@@ -93,21 +93,26 @@ def score_restyled(*videos: list[np.ndarray]) -> pd.DataFrame:
 
 def registered(picture: np.ndarray, frame: np.ndarray, head: Head) -> np.ndarray:
     """Warp a frame of the reference onto the source's, as ``tempcons paint`` does with a keyframe."""
-    matrix, size = align(picture, frame)[:2], frame.shape[1::-1]
+    matrix = align(picture, frame)[:2]
+    size = frame.shape[1::-1]
     moved = cv2.warpAffine(picture, matrix, size, flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
     return undo_redrawing(moved.astype(np.float32), frame.astype(np.float32), head.points, head.pose.scale)
 
 
 def score_lips(heads: list[Head], *videos: list[np.ndarray]) -> dict[str, float]:
     """Compare the lips of our result and of the reference with those of the source, which is the first video."""
-    network, openings, pixels = mesh.load_face_mesh(), [], []
+    network = mesh.load_face_mesh()
+    openings = []
+    pixels = []
     lips = np.mean([head.pose.to_head(head.points[mesh.OUTER_LIPS]) for head in heads], axis=0)
     probes = np.concatenate(np.linspace(lips[1:10], lips[:10:-1], 12))  # fixed to the head, from lip to lip
     for head, *frames in zip(heads, *videos, strict=True):
-        window, positions = mesh.face_window(head.points), head.pose.to_image(probes)[None, :, :2].astype(np.float32)
+        window = mesh.face_window(head.points)
+        positions = head.pose.to_image(probes)[None, :, :2].astype(np.float32)
         openings.append([mesh.opening(network(frame, window)[0], mesh.INNER_LIPS) for frame in frames])
         pixels.append([np.log(gray(sample(frame, positions))[0] + LOG_OFFSET) for frame in frames])
-    by_mesh, by_pixels = np.corrcoef(np.transpose(openings))[0], np.corrcoef(np.hstack(pixels - np.mean(pixels, 0)))[0]
+    by_mesh = np.corrcoef(np.transpose(openings))[0]
+    by_pixels = np.corrcoef(np.hstack(pixels - np.mean(pixels, 0)))[0]
     face_height = np.mean([np.linalg.norm(head.points[mesh.FOREHEAD] - head.points[mesh.CHIN]) for head in heads])
     return {
         "lip sync": by_mesh[1],
@@ -130,15 +135,18 @@ def run_case(folder: Path, case: str, out: Path) -> tuple[dict[str, object], np.
     videos = read_frames(source), read_frames(painted.result), reference
     if painted.is_restyled:
         scores = score_restyled(*videos)
-        means, quality = {"closeness": 1 - scores["error"].sum() / scores["still"].sum()}, -scores["error"]
+        means = {"closeness": 1 - scores["error"].sum() / scores["still"].sum()}
+        quality = -scores["error"]
         means |= scores[["flicker", "their flicker"]].mean().to_dict()
         means |= {"worst step": scores["flicker"].max(), "their worst step": scores["their flicker"].max()}
     else:
         heads = [head for [head] in islice(Footage.open(source, ApplySettings()).heads(), MAX_FRAMES)]
-        scores, in_place = score_frames(*videos), list(map(registered, reference, videos[0], heads))
+        scores = score_frames(*videos)
+        in_place = list(map(registered, reference, videos[0], heads))
         scores["ceiling"] = score_frames(videos[0], in_place, reference)["reached"]
         scores["registered"] = score_frames(*videos[:2], in_place)["reached"]
-        means, quality = scores.mean().to_dict() | score_lips(heads, *videos), scores["reached"]
+        means = scores.mean().to_dict() | score_lips(heads, *videos)
+        quality = scores["reached"]
     worst = quality.groupby(scores.index >= len(scores) / 2).idxmin()  # of either half
     row = np.hstack([cv2.resize(video[index], (SHEET_PX, SHEET_PX)) for index in worst for video in videos])
     spans = ", ".join(f"{first} to {last}" for first, last in painted.poorly_covered)

@@ -46,7 +46,8 @@ def find_dots(paint: Paint, size: tuple[int, int], head: Head) -> np.ndarray:
     canvas = RgbBuffer(np.full((*size, 3), 255, np.uint8))
     paint.render(head, canvas)
     rows, columns = np.nonzero(canvas.pixels[..., 0] < 255)
-    pixels, opacity = np.column_stack([columns, rows]), 1 - canvas.pixels[rows, columns, 0] / 255
+    pixels = np.column_stack([columns, rows])
+    opacity = 1 - canvas.pixels[rows, columns, 0] / 255
     nearest = np.linalg.norm(pixels[:, None] - head.points[DOT_POINTS, :2], axis=2).argmin(1)
     area, x, y = (np.bincount(nearest, opacity * values, len(DOT_POINTS)) for values in (1, columns, rows))
     area[area < 0.5 * np.pi * (RADIUS * head.pose.scale) ** 2] = np.nan
@@ -66,11 +67,14 @@ def flow_errors(before: tuple[np.ndarray, np.ndarray], after: tuple[np.ndarray, 
 
 def measure(footage: Footage) -> tuple[np.ndarray, np.ndarray]:
     """Return drift and jitter (N,) of all visible dots in all frames, in percent of the eye distance."""
-    best, heads = best_frames(footage)[0], list(footage.heads())
-    paint, crops = bake_dots(footage.clip.frames.take(best), heads[best][0]), {}
+    best = best_frames(footage)[0]
+    heads = list(footage.heads())
+    paint = bake_dots(footage.clip.frames.take(best), heads[best][0])
+    crops = {}
     for position, (frame, frame_heads) in enumerate(zip(footage.clip.frames.stream(), heads, strict=True)):
         if frame_heads:
-            quad, dots = head_quad(frame_heads[0].points), find_dots(paint, footage.clip.frames.size, frame_heads[0])
+            quad = head_quad(frame_heads[0].points)
+            dots = find_dots(paint, footage.clip.frames.size, frame_heads[0])
             image = HeadImage.around(RgbBuffer(frame), frame_heads[0].points)
             crops[position] = image.flow_crop(quad), transform(source_to_crop(quad, CROP_PX), dots)
     drift = np.concatenate([flow_errors(crops[best], crop) for crop in crops.values()])

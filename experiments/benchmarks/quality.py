@@ -34,7 +34,8 @@ from tempcons.run.preflight import fetch_files
 from tempcons.video.clip import read_clip
 from tempcons.video.read import probe, read_pyav
 
-PAIRS, VIDEO = Path(__file__).with_suffix(".yaml"), "full.mp4"
+PAIRS = Path(__file__).with_suffix(".yaml")
+VIDEO = "full.mp4"
 TILE_PX = 384  # side of a face on a contact sheet
 EVENLY_SPACED_FRAMES = 2  # evenly spaced frames on it, besides the worst ones
 
@@ -83,7 +84,8 @@ def score_pair(settings: Sequence[str], videos: Mapping[str, Path], cache: Path,
     fetch_files(config)
     clip = read_clip(config.clip, Cache(cache))
     geometry = track_face(clip, config.align, TILE_PX, Cache(cache))
-    indices, scorer = np.searchsorted(clip.frame_ids, geometry.aligned.frame_ids).tolist(), FaceScorer(geometry)
+    indices = np.searchsorted(clip.frame_ids, geometry.aligned.frame_ids).tolist()
+    scorer = FaceScorer(geometry)
     streams = {"source": read_pyav(probe(clip.source), geometry.aligned.frame_ids.tolist())}
     streams |= {name: read_pyav(probe(path), indices) for name, path in videos.items()}
     frames = {name: list(scorer.watch(name, stream)) for name, stream in streams.items()}
@@ -124,7 +126,8 @@ def main(arguments: Sequence[str] | None = None) -> None:
     parser.add_argument("--frames", type=int, default=60, help="frames of each clip; default 60")
     parser.add_argument("--cache", type=Path, default=Path(".cache/tempcons"), help="default .cache/tempcons")
     options = parser.parse_args(arguments)
-    listed, out = read_pairs(options.pairs), options.out.absolute()
+    listed = read_pairs(options.pairs)
+    out = options.out.absolute()
     if unknown := set(options.only or []) - set(listed):
         raise InputError("quality", f"no pair {', '.join(sorted(unknown))}", f"known: {', '.join(listed)}")
     pairs = {name: settings_of(listed[name], options.clips, options.frames) for name in options.only or listed}

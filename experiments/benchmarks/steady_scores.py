@@ -41,7 +41,8 @@ class SteadyScorer:
         return np.stack([resized(frame, self.size) for frame in video]).astype(np.float32)
 
     def _errors(self, video: np.ndarray) -> dict[str, float]:
-        small, errors = self._small(video), {}
+        small = self._small(video)
+        errors = {}
         for name, gap in GAPS.items():
             frames = zip(small, small[gap:], self.flows[name], strict=False)
             squares = [(mask * energy(a - warp(b, flow, sharp=True))).mean() for a, b, (flow, mask) in frames]

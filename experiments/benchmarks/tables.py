@@ -86,7 +86,8 @@ def published_jobs(options: Options) -> Iterator[Job]:
 
     def read(name: str, folder: Path) -> Iterator[Row]:
         videos = json.loads(max(folder.glob("compared/*/*/metrics.json")).read_text(encoding="utf-8"))["videos"]
-        source, frames = videos.pop("source"), count_frames(options.clip(f"{name}_paper"))
+        source = videos.pop("source")
+        frames = count_frames(options.clip(f"{name}_paper"))
         for method, video in videos.items():
             scores = {column: video[column] for column in PUBLISHED_COLUMNS}
             change = video["e_warp"] / source["e_warp"] - 1
@@ -116,7 +117,8 @@ def people_jobs(options: Options) -> Iterator[Job]:
 
 def people_table(rows: pd.DataFrame) -> str:
     """Format the medians of the clips that were used in development and of those held out, and the worst pairs."""
-    results, is_held_out = rows[rows.video == "result"].set_index("job"), rows["clip"].isin(HELD_OUT)
+    results = rows[rows.video == "result"].set_index("job")
+    is_held_out = rows["clip"].isin(HELD_OUT)
     groups = {
         f"median of {group.job.nunique()}, {name}": group
         for name, group in (("used in development", rows[~is_held_out]), ("held out", rows[is_held_out]))
@@ -263,7 +265,8 @@ def timed_filter_jobs(options: Options) -> Iterator[Job]:
         timed = partial(script, "bench", "--csv", folder / CSV, "--apply")
         if name in FILTERS:
             return [timed(name, setting("clip.path", options.clip("older_source")))]
-        clip, picture = options.clip("glasses_720p"), folder / f"{name.removeprefix('paint ')}.png"
+        clip = options.clip("glasses_720p")
+        picture = folder / f"{name.removeprefix('paint ')}.png"
         return [script("drawn_keyframes", clip, folder), timed(picture, setting("clip.path", clip))]
 
     def read(name: str, folder: Path) -> Iterator[Row]:

@@ -40,7 +40,8 @@ def main() -> None:
         if name not in TABLES:
             raise ConfigError("figures", f"no table {name!r}", near_names(name, TABLES))
     if arguments.clips:
-        commit, out = measured_commit(ROOT), arguments.out.absolute()
+        commit = measured_commit(ROOT)
+        out = arguments.out.absolute()
         options = Options(arguments.clips, out / "cache", REPEATS[arguments.scale], arguments.against)
         measurement = Measurement(options, RAW, out / commit, commit, describe_machine(), arguments.missing)
         measurement.measure(TABLES[name] for name in arguments.tables or SHOWN)

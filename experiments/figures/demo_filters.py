@@ -21,7 +21,8 @@ ROWS = 4
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("out", help="the file to write")
-    out, clip = parser.parse_args().out, registry.require(["demo-clip"])["demo-clip"]
+    out = parser.parse_args().out
+    clip = registry.require(["demo-clip"])["demo-clip"]
     tiles = [read_tiles(clip, range(1), "source")]
     for name in FILTERS:
         with TemporaryDirectory() as folder:

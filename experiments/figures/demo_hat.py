@@ -48,9 +48,11 @@ def painted_tiles(clip: Path, keyframe: np.ndarray, caption: str) -> list[np.nda
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("out", help="the file to write")
-    out, clip = parser.parse_args().out, registry.require(["demo-clip"])["demo-clip"]
+    out = parser.parse_args().out
+    clip = registry.require(["demo-clip"])["demo-clip"]
     footage = Footage.open(clip, ApplySettings())
-    [[head]], frame = islice(footage.heads(), 1), footage.clip.frames.take(0)
+    [[head]] = islice(footage.heads(), 1)
+    frame = footage.clip.frames.take(0)
     columns = [read_tiles(clip, FRAMES, "source"), *painted_tiles(clip, draw_hat(frame, head), "one edited frame")]
     columns += painted_tiles(clip, draw_ink_wash(frame), "one restyled frame")
     first, *rest = map(Image.fromarray, np.concatenate(columns, axis=2)[:, :, :-GAP_PX])

@@ -44,8 +44,10 @@ def paint(frame: np.ndarray, random: np.random.Generator) -> np.ndarray:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("out", help="the file to write")
-    out, clip = parser.parse_args().out, registry.require(["demo-clip"])["demo-clip"]
-    video, random = probe(clip), np.random.default_rng(0)
+    out = parser.parse_args().out
+    clip = registry.require(["demo-clip"])["demo-clip"]
+    video = probe(clip)
+    random = np.random.default_rng(0)
     with TemporaryDirectory() as folder:
         frames = (paint(draw_ink_wash(frame), random) for frame in read_pyav(video, range(FRAMES.stop)))
         edit = write_video(Path(folder, "painted.mp4"), frames, VideoSettings(float(video.fps)))

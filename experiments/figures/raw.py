@@ -49,7 +49,9 @@ def measured_commit(checkout: Path) -> str:
 
 def describe_machine() -> str:
     """Name the processor, its usable cores, and the device and precision of training."""
-    info, trainer = Path("/proc/cpuinfo"), compose().trainer
+    info = Path("/proc/cpuinfo")
+    trainer = compose().trainer
     named = re.search(r"model name\s*: (.+)", info.read_text(encoding="utf-8")) if info.exists() else None
-    processor, gpu = named[1] if named else platform.machine(), "a GPU" if trainer.uses_gpu else "no GPU"
+    processor = named[1] if named else platform.machine()
+    gpu = "a GPU" if trainer.uses_gpu else "no GPU"
     return f"{available_cpus()} cores ({processor}) and {gpu} in {trainer.used_precision}"

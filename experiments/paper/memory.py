@@ -62,7 +62,8 @@ class MemoryCounter(TorchDispatchMode):
 
     def hold(self, storage: torch.UntypedStorage) -> None:
         """Count a storage, which several tensors may share, until the last of them is gone."""
-        key, size = storage._cdata, storage.nbytes()
+        key = storage._cdata
+        size = storage.nbytes()
         if key not in self.held:
             self.held.add(key)
             self.now += size
@@ -92,7 +93,8 @@ def without_numbers() -> Iterator[MemoryCounter]:
 
 def calculate(config: Config) -> dict[str, float]:
     """Return the peak memory in GB of each stage."""
-    peaks, lpips = {}, FeatureDistance(alexnet().state_dict())
+    peaks = {}
+    lpips = FeatureDistance(alexnet().state_dict())
     with without_numbers() as memory:
         for stage in run_stages(config, lpips):
             peaks[stage] = memory.peak / 1e9
@@ -104,7 +106,8 @@ def calculate(config: Config) -> dict[str, float]:
 def run_stages(config: Config, lpips: FeatureDistance) -> Iterator[str]:
     """Run each memory-intensive stage, and yield its name when it is done."""
     family, recipe, full_size = config.family, config.recipe, config.family.size or 1024
-    assert family.flow.size and isinstance(config.inversion, PTI)
+    assert family.flow.size
+    assert isinstance(config.inversion, PTI)
     pivotal = config.inversion.pivotal
     generator = FakeGenerator(full_size).requires_grad_(False)
     flow = RaftFlow(raft_large(weights=None), family.flow.network.values["updates"])

@@ -73,7 +73,8 @@ GLASSES = {
 
 def render_pairs() -> dict[str, list[Pair]]:
     """Render the people without and with each edit."""
-    people, posed = People(), [(*person, YAWS[index % len(YAWS)]) for index, person in enumerate(PEOPLE)]
+    people = People()
+    posed = [(*person, YAWS[index % len(YAWS)]) for index, person in enumerate(PEOPLE)]
     beards = [
         people.views(*person, {"masculine": 0.5, "smile": -0.7}, [{"beard": 0.4}, {"beard": 0.95}]) for person in posed
     ]
@@ -104,7 +105,8 @@ def mean_change(pairs: Sequence[Pair]) -> np.ndarray:
     upper_face = region_mask(ABOVE_BEARD) > 0.5
     total, weight = np.zeros((2, CHART, CHART), np.float32)
     for before, after in pairs:
-        change, visibility = gray(after.colours - before.colours), before.skin * after.facing.clip(0, 1) ** 3
+        change = gray(after.colours - before.colours)
+        visibility = before.skin * after.facing.clip(0, 1) ** 3
         total += visibility * (change - np.median(change[upper_face]))
         weight += visibility
     return (total + total[:, ::-1]) / (weight + weight[:, ::-1] + 0.05)
@@ -190,7 +192,8 @@ def bake_older(pairs: Sequence[Pair]) -> Surface:
     # Limit the generator's deep creases on the lower cheeks. Its finest lines would look like cracks.
     deepest = 0.3 - ramp(Y, (220, 270)) * (0.17 + 0.06 * ramp(FROM_MIDLINE, (70, 100)))
     wrinkles = deepest * np.tanh(1.5 * blur(wrinkles, 1.1) / deepest)
-    skin, sagging = plain_skin_mask(), effect_surface(effect_table().effects["sagging"])
+    skin = plain_skin_mask()
+    sagging = effect_surface(effect_table().effects["sagging"])
     folds = blur(skin * mean_change(pairs), DETAIL_BLUR / 2) / (blur(skin, DETAIL_BLUR / 2) + 0.05)
     change = skin * (np.minimum(wrinkles, wrinkles / 2) + 1.2 * folds) + gray(sagging.darken + sagging.brighten)
     change -= skin * blur(change, 24) / (blur(skin, 24) + 0.05)  # no region gets lighter or darker
@@ -199,7 +202,8 @@ def bake_older(pairs: Sequence[Pair]) -> Surface:
 
 def neck_texture() -> np.ndarray:
     """Draw a neck's sagging rings and its two cords as a grey image (CHART, CHART) uint8; 128 changes nothing."""
-    random, across = np.random.default_rng(0), FROM_MIDLINE / (CHART / 2)
+    random = np.random.default_rng(0)
+    across = FROM_MIDLINE / (CHART / 2)
 
     def noise(width: float, height: float) -> np.ndarray:
         values = cv2.GaussianBlur(random.standard_normal((CHART, CHART), np.float32), (0, 0), width, sigmaY=height)
@@ -220,7 +224,8 @@ def bake_smile(pairs: Sequence[Pair]) -> Surface:
     offsets = (displacement.offsets + displacement.offsets[:, load_template().mirror] * [-1, 1, 1]) / 2
     # The generated smile shows more teeth. Real teeth would be stretched, so widen less and lift the corners instead.
     offsets[..., 0] *= WIDENING
-    shape, corner = load_template().shape, mesh.OUTER_LIPS[10]
+    shape = load_template().shape
+    corner = mesh.OUTER_LIPS[10]
     distance = np.hypot(np.abs(shape[:, 0]) - shape[corner, 0], shape[:, 1] - shape[corner, 1])
     offsets[..., 1] -= LIFT * offsets[:, corner, :1] * np.exp(-((distance / LIFT_RADIUS) ** 2))
     # The mesh hardly registers what a smile does to the eyes, so that comes from action units.

@@ -71,12 +71,15 @@ class Judge:
     ) -> None:
         self.features = features
         x = in_batches(features, photographs).double()
-        y, centre, scale = labels.double(), x.mean(0), x.std(0) + 1e-6
+        y = labels.double()
+        centre = x.mean(0)
+        scale = x.std(0) + 1e-6
         x = (x - centre) / scale
         weights = ridge(x, y - y.mean(0), weight)
         # Scale the scores to a standard deviation of 1 on the photographs.
         self.weights = (weights / (x @ weights).std(0)).float()
-        self.centre, self.scale = centre.float(), scale.float()
+        self.centre = centre.float()
+        self.scale = scale.float()
 
     def __call__(self, images: Tensor) -> Tensor:
         return (self.features(images) - self.centre) / self.scale @ self.weights

@@ -70,7 +70,8 @@ def close_lids(before: Tensor, after: Tensor) -> Tensor:
 def frown(before: Tensor, after: Tensor) -> Tensor:
     """Take the edit's nose and mouth, and warp the original brows down; the initial direction makes brows pale."""
     rows = torch.arange(SIZE)[:, None] + 0.5
-    left, flow = SIZE / 2 - rows.T, torch.zeros(2, SIZE, SIZE)
+    left = SIZE / 2 - rows.T
+    flow = torch.zeros(2, SIZE, SIZE)
     for row, lateral, down, inwards in FROWN:
         falloff = torch.exp(-(((rows - row) / 5) ** 2) - ((left.abs() - lateral) / 8) ** 2)
         flow -= torch.stack([inwards * falloff * (left / 4).clamp(-1, 1), down * falloff])
@@ -82,7 +83,9 @@ def optimise_direction(
     initial: Tensor, target: Target, weight: Tensor, family: Family, peak_lr: float = LEARNING_RATE
 ) -> Tensor:
     """Optimise a direction (L, D) from ``initial`` so that its proxy images match the target; ``weight`` scales L1."""
-    generator, proxy, random = family.stylegan("this script"), family.thumbnails(family.generator), torch.manual_seed(0)
+    generator = family.stylegan("this script")
+    proxy = family.thumbnails(family.generator)
+    random = torch.manual_seed(0)
     assert proxy is not None
     typical = typical_codes(generator)
     preconditioner = Preconditioner(typical, ROWS, GRADIENT_HISTORY)
@@ -103,8 +106,11 @@ def optimise_direction(
 
 def confine_directions(initial: dict[str, Tensor], family: Family) -> dict[str, Tensor]:
     """Return the confined directions (L, D) by name."""
-    glasses, face = region_mask(GLASSES, ARMS, blur=1.5), region_mask(FACE, blur=2)
-    lids, not_eyes, not_lips = region_mask(*LIDS), 1 - region_mask(*EYES), 1 - region_mask(LIPS)
+    glasses = region_mask(GLASSES, ARMS, blur=1.5)
+    face = region_mask(FACE, blur=2)
+    lids = region_mask(*LIDS)
+    not_eyes = 1 - region_mask(*EYES)
+    not_lips = 1 - region_mask(LIPS)
     regions = {
         "eyeglasses": glasses * not_eyes,
         "sunglasses": glasses,
@@ -134,7 +140,8 @@ def main() -> None:
     parser.add_argument("--out", type=Path, required=True)
     args = parser.parse_args()
     keep_freed_memory()
-    initial, family = read_asset(args.found), load_family(compose().family, torch.device("cpu"))
+    initial = read_asset(args.found)
+    family = load_family(compose().family, torch.device("cpu"))
     save_asset(
         args.out,
         initial.tensors | confine_directions(initial.tensors, family),

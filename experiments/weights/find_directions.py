@@ -80,7 +80,8 @@ def optimise_direction(edit: str, codes: Tensor, compare: Compare) -> Tensor:
         compare: returns the classifier's scores (B, K) before and after an offset, and the distance of the images.
     """
     label, score, correlated = EDITS[edit]
-    target, others = LABELS.index(label), [LABELS.index(name) for name in LABELS if name not in (label, *correlated)]
+    target = LABELS.index(label)
+    others = [LABELS.index(name) for name in LABELS if name not in (label, *correlated)]
     torch.manual_seed(0)
     first = FIRST_ROW.get(edit, 0)
     rows = torch.zeros(EDITED_ROWS - first, codes.shape[-1], requires_grad=True)
@@ -114,7 +115,8 @@ def main() -> None:
     args = parser.parse_args()
     config = compose()
     family = load_family(config.family, torch.device("cpu"), config.inversion.encoder)
-    generator, encoder = family.stylegan("this script").requires_grad_(False), family.encoder
+    generator = family.stylegan("this script").requires_grad_(False)
+    encoder = family.encoder
     assert isinstance(encoder, FaceEncoder)
     encoder.requires_grad_(False)
 
@@ -123,7 +125,8 @@ def main() -> None:
     portraits = portraits[HELD_OUT:]
     portrait_classifier = Judge(encoder.features, portraits, labels, 2e4)
     expression_classifier = Judge(encoder.features, *read_expressions(args.expressions), 3e4)
-    codes, deviations = in_batches(encoder, portraits), covariance_factor(generator)
+    codes = in_batches(encoder, portraits)
+    deviations = covariance_factor(generator)
 
     def pad_rows(change: Tensor) -> Tensor:
         return F.pad(change, (0, 0, 0, ROWS - EDITED_ROWS))
@@ -136,7 +139,8 @@ def main() -> None:
         return torch.cat([portrait_classifier(images), expression_classifier(gray(images)[:, :, *FACE])], dim=1)
 
     def compare(codes: Tensor, change: Tensor) -> tuple[Tensor, Tensor, Tensor]:
-        before, after = render(codes), render(codes + pad_rows(change @ deviations.T))
+        before = render(codes)
+        after = render(codes + pad_rows(change @ deviations.T))
         return scores(before), scores(after), family.perceptual(before, after).mean()
 
     standardised = (labels - labels.mean(0)) / labels.std(0)

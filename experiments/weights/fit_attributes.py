@@ -64,7 +64,8 @@ def main() -> None:
     parser.add_argument("--out", type=Path, required=True)
     args = parser.parse_args()
     keep_freed_memory()
-    (portraits, rows), weights = read_faces(args.portraits), {}
+    portraits, rows = read_faces(args.portraits)
+    weights = {}
     siglip = F.pad(F.normalize(in_batches(load_image_tower(args.siglip, SIZE), portraits)), (0, 1), value=1.0)
     for name in REGIONS:
         features = in_batches(partial(attribute_features, name, load_own_encoder()[0]), portraits)

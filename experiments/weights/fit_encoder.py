@@ -41,7 +41,9 @@ def load_trunk(trunk: nn.ModuleList) -> None:
     published = EfficientNet.from_pretrained("efficientnet-lite0", weights_path=path).eval()
 
     def fold(target: nn.Conv2d, source: nn.Conv2d, norm: nn.BatchNorm2d) -> None:
-        assert norm.running_var is not None and norm.running_mean is not None and target.bias is not None
+        assert norm.running_var is not None
+        assert norm.running_mean is not None
+        assert target.bias is not None
         scale = norm.weight / (norm.running_var + norm.eps).sqrt()
         target.weight.copy_(source.weight * scale[:, None, None, None])
         target.bias.copy_(norm.bias - norm.running_mean * scale)
@@ -61,7 +63,8 @@ def generated_dataset(
 ) -> tuple[Tensor, Tensor]:
     """Return features (N, K) and codes (N, levels, D) of generated and proxy images, centred for each source."""
     edits = load_asset("directions").tensors
-    closed, others = edits.pop("closed_eyes"), torch.stack(list(edits.values()))
+    closed = edits.pop("closed_eyes")
+    others = torch.stack(list(edits.values()))
     proxy_codes = torch.cat([sample_code(proxy.generator, mean, others) for _ in range(PROXY_IMAGES)])
     proxy_codes += 2.5 * torch.rand(PROXY_IMAGES, 1, 1) * (torch.rand(PROXY_IMAGES, 1, 1) < BLINK_FRACTION) * closed
     sources = images.split(BATCH), (proxy.synthesis(batch).clamp(-1, 1) for batch in proxy_codes.split(TRAIN_BATCH))
@@ -80,7 +83,8 @@ def train(x: Tensor, start: Tensor, photographs: Tensor, proxy: Thumbnails, fami
     _, singular_values, axes = torch.svd_lowrank(x, COMPONENTS)
     axes = axes / singular_values**WHITENING
     axes /= (x @ axes).norm(dim=1).mean()
-    scores, preconditioner = F.normalize(x @ axes), Preconditioner(typical, levels, GRADIENT_HISTORY)
+    scores = F.normalize(x @ axes)
+    preconditioner = Preconditioner(typical, levels, GRADIENT_HISTORY)
     weights = torch.zeros(COMPONENTS, *start.shape[1:])
 
     def codes(batch: Tensor, offsets: Tensor) -> Tensor:
@@ -113,8 +117,10 @@ def main() -> None:
     args = parser.parse_args()
     keep_freed_memory()
     torch.manual_seed(0)
-    family, encoder = load_family(compose().family, torch.device("cpu")), FaceEncoder().requires_grad_(False)
-    proxy, mean = family.thumbnails(family.generator), family.mean_code[0]
+    family = load_family(compose().family, torch.device("cpu"))
+    encoder = FaceEncoder().requires_grad_(False)
+    proxy = family.thumbnails(family.generator)
+    mean = family.mean_code[0]
     codes, _, images = zip(*torch.load(args.faces, weights_only=True, mmap=True), strict=True)
     faces = torch.cat(codes), torch.cat(images)
     photographs = read_faces(args.portraits)[0] if args.portraits else (127.5 * (faces[1] + 1)).byte()
@@ -122,8 +128,10 @@ def main() -> None:
     load_trunk(encoder.trunk)
     photographs = torch.cat([photographs, photographs[HELD_OUT:].flip(3)])
     x = in_batches(encoder.features_with_details, photographs)
-    centre, scale = x.mean(0), x.std(0) + 1e-6
-    x, (features, y) = (x - centre) / scale, generated_dataset(encoder, proxy, mean, *faces)
+    centre = x.mean(0)
+    scale = x.std(0) + 1e-6
+    x = (x - centre) / scale
+    features, y = generated_dataset(encoder, proxy, mean, *faces)
     solution = ridge(features / scale, y.flatten(1), RIDGE)
     solution += train(x, mean + (x @ solution).unflatten(1, y.shape[1:]), photographs, proxy, family).flatten(1)
 

@@ -112,7 +112,8 @@ def held_out_iou(parser: HeadParser, frames: LabelledFrames) -> dict[str, float]
     images, masks, weights = to_batch(
         [frame_view(frames, index, view, outside=0) for index in range(len(frames.images)) for view in views]
     )
-    predicted, true = torch.cat([parser(batch) for batch in images.split(BATCH)]) > 0, masks > 0.5
+    predicted = torch.cat([parser(batch) for batch in images.split(BATCH)]) > 0
+    true = masks > 0.5
     intersection, union = (((weights > 0.1) & mask).sum((0, 2, 3)) for mask in (predicted & true, predicted | true))
     return {
         name: round(value, 3) for name, value in zip(CLASSES, (intersection / union).tolist(), strict=True) if value > 0
@@ -144,7 +145,8 @@ def main() -> None:
         if not (path := args.work / f"{split}.npz").exists():
             np.savez(path, **label_frames(args.data, args.portraits, args.hair, split)._asdict())
         frames[split] = LabelledFrames(**np.load(path))
-    sources, parser = Sources(Portraits(**np.load(labels)), frames["training"]), initial_parser(args.start)
+    sources = Sources(Portraits(**np.load(labels)), frames["training"])
+    parser = initial_parser(args.start)
     counts = {name: len(parts) for name, parts in sources.cutouts.items()}
     print(f"{len(sources.portraits.images)} portraits, {len(sources.frames.images)} frames, cut-outs: {counts}")
     print(f"IoU before: {held_out_iou(parser.eval(), frames['test'])}")

@@ -60,16 +60,20 @@ def main() -> None:
     parser.add_argument("--out", type=Path, required=True)
     args = parser.parse_args()
     keep_freed_memory()
-    (encoder, _), (generator, mean) = load_own_encoder(), load_base(256)
-    (name, window, num_appearance), weight = ATTRIBUTES[args.of], load_asset("attributes").tensors[args.of][:-1]
+    encoder, _ = load_own_encoder()
+    generator, mean = load_base(256)
+    name, window, num_appearance = ATTRIBUTES[args.of]
+    weight = load_asset("attributes").tensors[args.of][:-1]
 
     def features(codes: Tensor) -> Tensor:
         return encoder.features(F.avg_pool2d(generator.render_window(codes, *window), 2))
 
-    random, edit = torch.manual_seed(0), load_asset("directions").tensors[name]
+    random = torch.manual_seed(0)
+    edit = load_asset("directions").tensors[name]
     variances, axes = torch.linalg.eigh(torch.cov(generator.requires_grad_(False).sample_codes(5000, random)[:, 0].T))
     metric = (axes * variances.clamp_min(1e-6) ** WHITENING) @ axes.T
-    codes, extra = generator.sample_codes(FACES, random, 0.7, mean), 0.5 * torch.rand(FACES, 1, 1)
+    codes = generator.sample_codes(FACES, random, 0.7, mean)
+    extra = 0.5 * torch.rand(FACES, 1, 1)
     projections = torch.randn(FACES, len(weight))
     presence = gradients(features, codes + (0.4 + extra) * edit, weight.expand(FACES // 2, -1), metric)
     present, absent = (

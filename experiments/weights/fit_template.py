@@ -85,7 +85,8 @@ def force_edge(uv: np.ndarray, triangles: list[list[int]], start: int, end: int)
 def make_template(shape: np.ndarray) -> dict[str, np.ndarray]:
     """Compute the fields of :class:`tempcons.faces.template.Template` from a mean mesh (468, 3)."""
     mirror = linear_sum_assignment(cdist(shape, shape * FLIP, "sqeuclidean"))[1]
-    assert (mirror[mirror] == np.arange(mesh.POINTS)).all() and (mirror[mesh.LEFT_EYE] == mesh.RIGHT_EYE).all()
+    assert (mirror[mirror] == np.arange(mesh.POINTS)).all()
+    assert (mirror[mesh.LEFT_EYE] == mesh.RIGHT_EYE).all()
     shape = (shape + shape[mirror] * FLIP) / 2
     flat = shape.copy()
     flat[:, 0] *= 1 + UNROLL * shape[:, 2].clip(0) ** 2

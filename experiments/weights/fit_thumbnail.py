@@ -29,7 +29,8 @@ LPIPS_START = 0.8  # fraction of the steps after which LPIPS is added to the los
 @torch.no_grad()
 def initialise_head(generator: MobileStyleGAN, mean: Tensor, code: Tensor, features: Tensor) -> ThumbnailHead:
     """Return a head with the modulation of the block that it replaces, whose other layers start near identity."""
-    head, block = ThumbnailHead(), generator.blocks[3]
+    head = ThumbnailHead()
+    block = generator.blocks[3]
     head.mean.copy_(mean)
     for student, teacher in ((head, block), (head.conv1, block.conv1)):
         student.modulation.load_state_dict(teacher.modulation.state_dict())
@@ -66,7 +67,8 @@ def main() -> None:
     args = parser.parse_args()
     keep_freed_memory()
     torch.manual_seed(0)
-    (generator, mean), lpips = load_base(256), load_lpips()
+    generator, mean = load_base(256)
+    lpips = load_lpips()
     samples = torch.load(args.faces, weights_only=True)
     head = initialise_head(generator, mean, *samples[0][:2])
     optimiser = Muon(parameter_groups((p for p in head.parameters() if p.requires_grad), LEARNING_RATE, KERNEL_RATE))
@@ -87,7 +89,8 @@ def main() -> None:
         if step % 1000 == 0:
             codes, features, images = map(torch.cat, zip(*samples[:HELD_OUT], strict=True))
             rendered = head(features.float(), codes).detach().clamp(-1, 1)
-            psnr, distance = -10 * (F.mse_loss(rendered, images) / 4).log10(), lpips(rendered, images).mean()
+            psnr = -10 * (F.mse_loss(rendered, images) / 4).log10()
+            distance = lpips(rendered, images).mean()
             print(f"{step}: loss {loss:.3f}; held out {psnr:.1f} dB, LPIPS {distance:.3f}", flush=True)
             save_asset(args.out, head.state_dict(), "thumbnail", {}, LICENCE)
 

@@ -76,7 +76,8 @@ def shared_ridge(x: Tensor, y: Tensor) -> Tensor:
     Source: Wipf and Rao, "An Empirical Bayesian Strategy for Solving the Simultaneous Sparse Approximation Problem",
     IEEE Transactions on Signal Processing, 2007; differs: the noise is each output's variance.
     """
-    noise, prior_variance = y.std(0), torch.full((x.shape[1],), 1 / x.shape[1])
+    noise = y.std(0)
+    prior_variance = torch.full((x.shape[1],), 1 / x.shape[1])
     for _ in range(ROUNDS):
         covariance = torch.linalg.inv(x.T @ x + torch.diag(1 / prior_variance))
         solution = covariance @ x.T @ (y / noise)
@@ -106,7 +107,8 @@ def main() -> None:
     torch.manual_seed(0)
     basis = code_basis(generator, mean)
     coordinates = ((codes - mean) @ (basis / basis.square().sum(1, keepdim=True)).T).flatten(1)
-    coordinates, targets = coordinates - coordinates.mean(0), features - features.mean(0)
+    coordinates = coordinates - coordinates.mean(0)
+    targets = features - features.mean(0)
     axes = torch.linalg.eigh(targets.T @ targets).eigenvectors[:, -AXES:]
     targets = targets @ axes
     test = torch.arange(len(coordinates)) % HELD_OUT == 0

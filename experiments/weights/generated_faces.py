@@ -27,7 +27,8 @@ def load_base(size: int) -> tuple[MobileStyleGAN, Tensor]:
     """Load the published generator for ``size`` px, and its mean code (D,)."""
     [path] = registry.require(["mobilestylegan-ffhq"]).values()
     loaded = load_mobile_generator(path, size)
-    assert isinstance(loaded.generator, MobileStyleGAN) and loaded.latent_avg is not None
+    assert isinstance(loaded.generator, MobileStyleGAN)
+    assert loaded.latent_avg is not None
     return loaded.generator, loaded.latent_avg
 
 
@@ -58,7 +59,8 @@ def main() -> None:
     args = parser.parse_args()
     torch.manual_seed(0)
     generator, mean = load_base(SIZE)
-    edits, faces = torch.stack(list(load_asset("directions").tensors.values())), []
+    edits = torch.stack(list(load_asset("directions").tensors.values()))
+    faces = []
     for _ in range(args.count):
         code = sample_code(generator, mean, edits)
         features = generator.features(code, FEATURE_SIZE)

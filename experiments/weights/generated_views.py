@@ -45,7 +45,8 @@ class People:
     """Generated people, selected by seed, without glasses or beard."""
 
     def __init__(self) -> None:
-        (self.generator, self.mean), self.small_generator = load_base(RENDER_PX), load_base(PROBE_PX)[0]
+        self.generator, self.mean = load_base(RENDER_PX)
+        self.small_generator = load_base(PROBE_PX)[0]
         self.directions = load_asset("directions").tensors
         self.removal_probes = [LinearProbes(**load_asset(name).tensors) for name in ("glasses", "beard")]
         self.chart = rasterise(chart_points(), load_template().triangles, (CHART, CHART))
@@ -83,7 +84,8 @@ class People:
         return float(load_template().pose_of(_image_and_mesh(self.small_generator.synthesis(code))[1]).view[0])
 
     def _unwrap(self, rendered: Tensor) -> View:
-        template, (image, points) = load_template(), _image_and_mesh(rendered)
+        template = load_template()
+        image, points = _image_and_mesh(rendered)
 
         def unwrap(picture: np.ndarray, mesh_points: np.ndarray) -> np.ndarray:
             x, y = cv2.split(self.chart.interpolate(append_rings(mesh_points)[:, :2]))

@@ -109,7 +109,8 @@ def _is_equal(received: str, secret: str) -> bool:
 def _load_token(path: Path) -> str:
     """Read the token. One that is missing, damaged or not private to this user is replaced."""
     if path.is_file():
-        status, token = path.stat(), path.read_bytes().strip()
+        status = path.stat()
+        token = path.read_bytes().strip()
         is_private = os.name != "posix" or (status.st_uid == os.geteuid() and not status.st_mode & 0o077)
         if is_private and token.isalnum() and len(token) == 2 * TOKEN_BYTES:
             return token.decode()

@@ -51,7 +51,8 @@ class LiveEditor:
     def __init__(self) -> None:
         self.candidates: list[tuple[float, Head, RgbBuffer]] = []
         self.notes: dict[str, list[str]] = {}
-        self._arrived, self._renderer = deque[RgbBuffer](), PreviewRenderer()
+        self._arrived = deque[RgbBuffer]()
+        self._renderer = PreviewRenderer()
         # The running tracker. Its key says whether it uses the openly licensed parser.
         self._tracked: dict[bool, Iterator[tuple[RgbBuffer, list[TrackedHead]]]] = {}
 
@@ -61,7 +62,8 @@ class LiveEditor:
         self._arrived.append(source)
         if (is_open := allows_commercial_use(filters)) not in self._tracked:
             tracker = Tracker(PersonChoice("all"), choose_parser(is_open), FPS, lag=0)
-            self._tracked, self._renderer = {is_open: tracker(iter(self._arrived.popleft, None))}, PreviewRenderer()
+            self._tracked = {is_open: tracker(iter(self._arrived.popleft, None))}
+            self._renderer = PreviewRenderer()
         heads = sorted(next(self._tracked[is_open])[1], key=lambda tracked: tracked.head.pose.scale)
         frame = RgbBuffer(source.pixels)
         for head, track in heads:  # the nearest head is rendered last, on top
@@ -75,7 +77,8 @@ class CameraRoutes:
     """Edits the camera's frames, passes them on to clean views, and stores recordings."""
 
     def __init__(self, workspace: Workspace, results: Results) -> None:
-        self._workspace, self._results = workspace, results
+        self._workspace = workspace
+        self._results = results
         self._sockets: set[web.WebSocketResponse] = set()
         self._viewers: dict[web.WebSocketResponse, asyncio.Queue[bytes]] = {}
         self._editor: LiveEditor | None = None  # the editor of the camera that connected last
@@ -100,7 +103,9 @@ class CameraRoutes:
         Text messages say ``{"ready": true}`` once there is a face for the tiles, or ``{"error": TEXT}`` before the
         socket closes. With ``"notes": true``, they also say ``{"notes": {TILE: [TEXT]}}`` when the warnings change.
         """
-        socket, editor, is_ready = web.WebSocketResponse(compress=False), LiveEditor(), False
+        socket = web.WebSocketResponse(compress=False)
+        editor = LiveEditor()
+        is_ready = False
         await socket.prepare(request)
         self._sockets.add(socket)
         self._editor = editor
@@ -128,7 +133,8 @@ class CameraRoutes:
 
     async def watch(self, request: web.Request) -> web.WebSocketResponse:
         """Send the edited frames to a clean view; an empty message means that the camera is off."""
-        socket, newest = web.WebSocketResponse(compress=False), asyncio.Queue[bytes](1)
+        socket = web.WebSocketResponse(compress=False)
+        newest = asyncio.Queue[bytes](1)
         await socket.prepare(request)
 
         async def forward() -> None:
@@ -136,7 +142,8 @@ class CameraRoutes:
                 while True:
                     await socket.send_bytes(await newest.get())
 
-        self._viewers[socket], forwarding = newest, asyncio.create_task(forward())
+        self._viewers[socket] = newest
+        forwarding = asyncio.create_task(forward())
         try:
             async for _ in socket:
                 pass

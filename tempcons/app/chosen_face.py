@@ -66,10 +66,13 @@ class ChosenFace:
     """
 
     def __init__(self, opened: Opened, index: int, workspace: Workspace) -> None:
-        self.place, self._frames, self._workspace = opened.places[index], opened.frames, workspace
+        self.place = opened.places[index]
+        self._frames = opened.frames
+        self._workspace = workspace
         box = tuple((opened.boxes[index] * opened.frames.scale).tolist()) if self.place else None
         self.heads = Heads(opened.frames, Subject(opened.first_frame, workspace.options.only_face, box), workspace)
-        self.poster, self.inapplicable_edits = opened.first_frame, {"beard_off", "glasses_off"}
+        self.poster = opened.first_frame
+        self.inapplicable_edits = {"beard_off", "glasses_off"}
         self.refined: OpenClip | None = None
         self.inversion: WorkerProcess | None = None
         self.error: TempconsError | None = None
@@ -94,9 +97,11 @@ class ChosenFace:
         Raises:
             TempconsError: an edit can't be made. The next call tries it again.
         """
-        resolved, library = Resolved(), self._workspace.library
+        resolved = Resolved()
+        library = self._workspace.library
         for choice in choices:
-            filter_, bake = library.find(choice, self._frames.clip.source), None
+            filter_ = library.find(choice, self._frames.clip.source)
+            bake = None
             if refine and self.refined is not None and library.has_run(choice):
                 bake = self._bake(choice, refined=True)
             if choice.name in NEED_INVERSION:
@@ -157,11 +162,13 @@ class ChosenFace:
         if self.inversion is not None:
             self.inversion.stop()
         if forget and self.refined is not None:
-            self.refined, self.revision = None, self.revision + 1
+            self.refined = None
+            self.revision = self.revision + 1
             self._bakes = {key: task for key, task in self._bakes.items() if not key[1]}
 
     def _bake(self, choice: Choice, refined: bool) -> asyncio.Task[Filter | None]:
-        unit, editor = Choice(choice.name, float(np.sign(choice.strength))), self.refined if refined else None
+        unit = Choice(choice.name, float(np.sign(choice.strength)))
+        editor = self.refined if refined else None
 
         async def bake() -> Filter | None:
             arguments = (editor or await self._quick_editor()).arguments
@@ -198,7 +205,8 @@ class ChosenFace:
     async def _refine(self, part: range) -> None:
         try:
             arguments = await self._arguments(part)
-            frames, kind = equivalent_frames(len(part), self._frames.clip.frames.size), job_kind(part, "run")
+            frames = equivalent_frames(len(part), self._frames.clip.frames.size)
+            kind = job_kind(part, "run")
             task = ["invert", *arguments]
             job = self.inversion = self._workspace.start_job(task, kind, INVERSION, frames, IDLE)
             # If no core is idle, restart the job at a higher priority. Only root may raise that of a running process.

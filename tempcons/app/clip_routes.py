@@ -33,7 +33,8 @@ class ClipRoutes:
     """Serves the open files."""
 
     def __init__(self, workspace: Workspace, results: Results) -> None:
-        self._workspace, self._results = workspace, results
+        self._workspace = workspace
+        self._results = results
         self.sessions = Sessions(workspace)
 
     def routes(self) -> list[web.RouteDef]:
@@ -60,7 +61,8 @@ class ClipRoutes:
         """Open the file in the request's body, or the demo clip if no ``name`` is given."""
         is_demo = request.query.get("name", DEMO) == DEMO
         source = await asyncio.to_thread(_demo_clip) if is_demo else await receive(request, self._workspace)
-        settings, folder = self._workspace.options.apply, self._workspace.new_folder("previews")
+        settings = self._workspace.options.apply
+        folder = self._workspace.new_folder("previews")
         try:
             opened = await asyncio.to_thread(open_file, source, settings, folder)
             session = Session(opened, self._workspace)
@@ -103,7 +105,8 @@ class ClipRoutes:
     async def frame(self, request: web.Request) -> web.Response:
         """Return the frame ``id`` with each ``person=smile:0.5+older:1@320x180``, between ``from`` and ``to``."""
         session = self._session(request)
-        edits, span = await session.edits(request.query.getall("person", [])), _span(request, session)
+        edits = await session.edits(request.query.getall("person", []))
+        span = _span(request, session)
         return _picture_response(await render_frame(session, _frame_id(request, session), edits, span))
 
     async def face(self, request: web.Request) -> web.Response:
@@ -122,7 +125,8 @@ class ClipRoutes:
     async def canvas(self, request: web.Request) -> web.Response:
         """Return the frame ``id`` at full size, as a PNG to paint on; ``with`` names a painting to show on it."""
         session = self._session(request)
-        frame_id, painting = _frame_id(request, session), self._painting(request)
+        frame_id = _frame_id(request, session)
+        painting = self._painting(request)
         png = await asyncio.to_thread(painted_canvas, session, frame_id, painting.baked if painting else None)
         return download(png, f"{session.clip.source.stem}_frame_{frame_id}.png", "image/png")
 
@@ -131,7 +135,8 @@ class ClipRoutes:
 
         ``with`` names the tile of a painting whose keyframes the new one has too.
         """
-        session, picture = self._session(request), await receive(request, self._workspace)
+        session = self._session(request)
+        picture = await receive(request, self._workspace)
         try:
             painting = await asyncio.to_thread(bake_keyframe, session, picture, self._painting(request))
         except TempconsError as error:
@@ -143,7 +148,8 @@ class ClipRoutes:
 
     async def remove_keyframe(self, request: web.Request) -> web.Response:
         """Return the tile of the painting ``with`` without its keyframe ``id``; null if no keyframe is left."""
-        session, painting = self._session(request), self._painting(request)
+        session = self._session(request)
+        painting = self._painting(request)
         if painting is None or (frame_id := _frame_id(request, session)) not in painting.pictures:
             raise InputError("page", "There is no such keyframe")
         rest = await asyncio.to_thread(without_keyframe, session, painting, frame_id)
@@ -161,7 +167,8 @@ class ClipRoutes:
 
     async def filter(self, request: web.Request) -> web.Response:
         """Return the edits of ``person`` as a filter file."""
-        session, label = self._session(request), self._workspace.library.label
+        session = self._session(request)
+        label = self._workspace.library.label
         for person, choices in await session.edits([request.query["person"]]):
             resolved = await person.resolve_all(choices)
             for choice in resolved.replacements:
@@ -173,7 +180,8 @@ class ClipRoutes:
     async def save(self, request: web.Request) -> web.Response:
         """Export the edits, given as for :meth:`frame`. ``quality=best`` makes them by a full run."""
         session = self._session(request)
-        edits, is_best = await session.edits(request.query.getall("person", [])), request.query.get("quality") == "best"
+        edits = await session.edits(request.query.getall("person", []))
+        is_best = request.query.get("quality") == "best"
         session.check_ready()
         return self._export(session, await plan_export(session, edits, _span(request, session), is_best))
 

@@ -94,10 +94,12 @@ class FrameEditor:
 
     def _direct_edit(self, person: Person, index: int, edit: EditConfig) -> EditedCrops:
         """Render one aligned frame without and with an edit."""
-        family, aligned = self.context.family, person.aligned.select([index])
+        family = self.context.family
+        aligned = person.aligned.select([index])
         steps = [copysign(ceil(abs(part.strength) / NOISE_STEP) * NOISE_STEP, part.strength) for part in edit.parts]
         parts = [replace(part, strength=strength) for part, strength in zip(edit.parts, steps, strict=True)]
-        rounded, codes = replace(edit, strength=1.0, stack=parts), person.latents.codes[[index]]
+        rounded = replace(edit, strength=1.0, stack=parts)
+        codes = person.latents.codes[[index]]
         generator = self._cached(
             "noise", parts, lambda: generator_for_edit(rounded, self.person.latents, family, self._clip_change)
         )
@@ -111,7 +113,8 @@ class FrameEditor:
 
     def _cached(self, kind: str, key: object, compute: Callable[[], Any]) -> Any:
         """Return a result of some kind, and compute it unless it is among the most recently used."""
-        results, text = self._results.setdefault(kind, {}), repr(key)
+        results = self._results.setdefault(kind, {})
+        text = repr(key)
         result = results[text] = results.pop(text) if text in results else compute()
         if len(results) > CACHED:
             del results[next(iter(results))]

@@ -72,10 +72,14 @@ class Export:
     """
 
     def __init__(self, plan: Plan, clip: Clip, workspace: Workspace, results: Results) -> None:
-        self.plan, self._clip, self._workspace, self._results = plan, clip, workspace, results
+        self.plan = plan
+        self._clip = clip
+        self._workspace = workspace
+        self._results = results
         self.result: Finished | None = None
         self.error: TempconsError | None = None
-        self._is_stopped, self._jobs = False, list[WorkerProcess]()
+        self._is_stopped = False
+        self._jobs = list[WorkerProcess]()
         self._frames = equivalent_frames(len(plan.part), clip.frames.size)
         filtering = FILTERING if len(plan.part) > 1 else replace(FILTERING, label="Saving the picture", per_frame=False)
         self._filter_stages = [filtering] * len(plan.passes)
@@ -93,7 +97,8 @@ class Export:
 
     async def run(self) -> None:
         """Make and save the result, or set :attr:`error`."""
-        folder, stored = self._workspace.new_folder("runs"), self._results.new_folder()
+        folder = self._workspace.new_folder("runs")
+        stored = self._results.new_folder()
         try:
             file, commands = await self._make(folder, stored)
             if self._is_stopped:
@@ -120,7 +125,9 @@ class Export:
 
     async def _make(self, folder: Path, stored: Path) -> tuple[Path, list[list[str]]]:
         """Do the run and the filter passes; return the final file, and the arguments of equivalent commands."""
-        file, name, commands = self._clip.source, self._clip.source.name, list[list[str]]()
+        file = self._clip.source
+        name = self._clip.source.name
+        commands = list[list[str]]()
         if self.plan.run is not None:
             file = await self._run_pipeline(self.plan.run, folder)
             commands.append([f"clip.path={name}", *self._workspace.options.arguments, *self.plan.run])

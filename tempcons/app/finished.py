@@ -46,7 +46,8 @@ class Results:
     """
 
     def __init__(self, root: Path, runs: Path) -> None:
-        self.root, self.runs = root, runs
+        self.root = root
+        self.runs = runs
         self._run_folders: dict[str, Path] = {}  # the folder of each run, by the id of its result
 
     def new_folder(self) -> Path:

@@ -56,7 +56,8 @@ def open_clip(arguments: Arguments) -> tuple[list[int], set[str]]:
 
 def bake(arguments: Arguments, edit: str) -> tuple[Filter | None, list[str]]:
     """Call :meth:`FrameEditor.bake`, and return its warnings too."""
-    editor, notes = _editor(arguments), list[str]()
+    editor = _editor(arguments)
+    notes = list[str]()
     with forward_warnings(notes.append):
         return editor.bake(_stack(arguments, [edit])), notes
 

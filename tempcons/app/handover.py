@@ -30,7 +30,8 @@ def save_handover(folder: Path, filter_: Filter) -> None:
         InputError: it can't be written.
     """
     folder.mkdir()
-    layers, arrays = list(filter_.layers), dict[str, np.ndarray]()
+    layers = list(filter_.layers)
+    arrays = dict[str, np.ndarray]()
     for index, layer in enumerate(layers):
         if isinstance(layer, Portrait | RestyledFrames):
             arrays.update(_flatten(layer, str(index)))
@@ -42,7 +43,8 @@ def save_handover(folder: Path, filter_: Filter) -> None:
 
 def load_handover(folder: Path) -> Filter:
     """Invert :func:`save_handover`."""
-    filter_, arrays = load_filter(folder / FILTER_FILE), load_file(folder / PORTRAITS_FILE)
+    filter_ = load_filter(folder / FILTER_FILE)
+    arrays = load_file(folder / PORTRAITS_FILE)
     layers = (
         _restore(type(layer), arrays, str(index)) if str(index) in arrays else layer
         for index, layer in enumerate(filter_.layers)
@@ -66,7 +68,8 @@ def _flatten(value: Any, name: str) -> Iterator[tuple[str, np.ndarray]]:
 
 def _restore(kind: Any, arrays: Arrays, name: str) -> Any:
     """Invert :func:`_flatten` for a value of an annotated type. Raises TypeError for a type that isn't supported."""
-    origin, arguments = get_origin(kind), get_args(kind)
+    origin = get_origin(kind)
+    arguments = get_args(kind)
     if name not in arrays:
         return None
     if origin in (UnionType, Union):

@@ -15,9 +15,12 @@ class Heads:
     """One person's heads in a clip, as tracked with the trained parser or with the openly licensed one."""
 
     def __init__(self, frames: PreviewFrames, subject: Subject, workspace: Workspace) -> None:
-        self.subject, self._frames, self._workspace = subject, frames, workspace
+        self.subject = subject
+        self._frames = frames
+        self._workspace = workspace
         self._tracked: dict[bool, dict[int, Tracked | None]] = {False: {}, True: {}}
-        self._latest, self._tracking = (0, False), asyncio.Lock()
+        self._latest = (0, False)
+        self._tracking = asyncio.Lock()
         self._reading_ahead: asyncio.Task | None = None
 
     async def at(self, index: int, commercial_use: bool = False, reads_ahead: bool = True) -> Tracked | None:

@@ -29,7 +29,8 @@ class HelperProcess:
     """
 
     def __init__(self, name: str, niceness: int) -> None:
-        self._name, self._niceness = name, niceness
+        self._name = name
+        self._niceness = niceness
         self._executor = self._new_executor()
 
     async def __call__(self, function: Callable[..., Result], *arguments: object) -> Result:

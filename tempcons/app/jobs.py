@@ -51,9 +51,11 @@ class WorkerProcess:
         durations: Path,
         niceness: int = 10,
     ) -> None:
-        self.log, self._durations = log, durations
+        self.log = log
+        self._durations = durations
         self._estimate = Estimate(stages, frames, load_durations(durations))
-        self._progress, self._bytes_read = Progress("Waiting", 0.0, self._estimate.left_s), 0
+        self._progress = Progress("Waiting", 0.0, self._estimate.left_s)
+        self._bytes_read = 0
         self._killer: Timer | None = None
         log.with_suffix(EVENTS_SUFFIX).write_bytes(b"")
         log.with_suffix(ERROR_SUFFIX).unlink(missing_ok=True)
@@ -119,13 +121,16 @@ class WorkerProcess:
 
         Time in which it sleeps, such as for a lock or a download, doesn't count.
         """
-        lag_s, used_s, clock_s = 0.0, 0.0, time.monotonic()
+        lag_s = 0.0
+        used_s = 0.0
+        clock_s = time.monotonic()
         with suppress(psutil.NoSuchProcess):
             process = psutil.Process(self.process.pid)
             while self.is_running and lag_s < PATIENCE_S:
                 await asyncio.sleep(POLL_S)
                 before = used_s, clock_s
-                used_s, clock_s = sum(process.cpu_times()[:2]), time.monotonic()
+                used_s = sum(process.cpu_times()[:2])
+                clock_s = time.monotonic()
                 wanted_s = clock_s - before[1] if process.status() == psutil.STATUS_RUNNING else 0.0
                 lag_s = max(0.0, lag_s + wanted_s - (used_s - before[0]) / MIN_CORES)
         return self.is_running and self._killer is None

@@ -27,7 +27,8 @@ def painted_canvas(session: Session, frame_id: int, painting: Baked | None) -> b
     """Return a frame at full size as a PNG, with a painting on the face that is nearest to the painted one."""
     frame = RgbBuffer(session.clip.frames.take(frame_id))
     if painting is not None:
-        footage, last = _footage(session, frame_id), painting.keyframes[-1]
+        footage = _footage(session, frame_id)
+        last = painting.keyframes[-1]
         heads = list(footage.heads())[footage.position_of(frame_id)]
         if isinstance(last, PaintedKeyframe):
             heads = sorted(heads, key=lambda head: float(np.linalg.norm(head.points - last.keyframe.head.points)))[:1]

@@ -72,7 +72,8 @@ class Library:
         tile = Tile(f"{OWN_PREFIX}own{secrets.token_hex(4)}", title, title, OWN, group)
         if any(isinstance(layer, Glasses) for layer in filter_.layers):
             tile = replace(tile, group="glasses", low=1.0, high=1.0)
-        self.tiles[tile.name], self._user_filters[tile.name] = tile, filter_
+        self.tiles[tile.name] = tile
+        self._user_filters[tile.name] = filter_
         return tile
 
     def add_painting(self, painting: Painting, source: Path) -> Tile:
@@ -90,7 +91,8 @@ class Library:
         style = OwnStyle(f"{STYLE_PREFIX}{secrets.token_hex(4)}", file)
         style.copy_to(config_folder)
         tile = Tile(style.name, file.stem, file.stem, OWN, "style", high=1.0, is_filter=False, has_run=True)
-        self.tiles[tile.name], self.styles[tile.name] = tile, style
+        self.tiles[tile.name] = tile
+        self.styles[tile.name] = style
         return tile
 
     def find(self, choice: Choice, source: Path | None = None) -> Filter | None:

@@ -20,7 +20,9 @@ class _Forwarder(logging.Handler):
 @contextmanager
 def forward_warnings(receive: Callable[[str], object], all_threads: bool = False) -> Iterator[None]:
     """Call a function with each warning that the package logs in this thread, as one line without its stage."""
-    logger, handler, thread = logging.getLogger("tempcons"), _Forwarder(receive), threading.get_ident()
+    logger = logging.getLogger("tempcons")
+    handler = _Forwarder(receive)
+    thread = threading.get_ident()
     handler.addFilter(lambda record: all_threads or record.thread == thread)
     logger.addHandler(handler)
     try:

@@ -24,7 +24,8 @@ class OwnStyle:
         Raises:
             InputError: the folder can't be written to.
         """
-        copy, option = folder.absolute() / f"{self.name}{SUFFIX}", folder / "edit" / f"{self.name}.yaml"
+        copy = folder.absolute() / f"{self.name}{SUFFIX}"
+        option = folder / "edit" / f"{self.name}.yaml"
         settings = Catalogue().listing("edit")["examples"] | {"name": self.name, "file": str(copy)}
         try:
             option.parent.mkdir(parents=True, exist_ok=True)

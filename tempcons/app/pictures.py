@@ -47,7 +47,8 @@ async def render_frame(session: Session, frame_id: int, edits: Edits, span: Span
         frame = RgbBuffer(session.frames.take(frame_id) if image is None else session.frames.downscale(image))
         for person, stack in filters.items():
             if stack and (tracked := heads[person]):
-                track, start = (person.place, tracked.start), partial(tracked.first_seen, session.frames)
+                track = (person.place, tracked.start)
+                start = partial(tracked.first_seen, session.frames)
                 head = tracked.head(frame_id)
                 notes[person.place] |= session.renderer.render(stack, head, frame, track, start, amount)
         return encode_jpeg(frame.pixels)

@@ -32,7 +32,8 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
         raise InputError("page", "First choose an edit")
     if not span.weights(session.clip.timestamps_s[part]).any():
         raise InputError("page", "The edit shows in no frame of the trimmed video", "move its handles")
-    by_run, passes = dict[str, list[Choice]](), list[FilterPass]()
+    by_run = dict[str, list[Choice]]()
+    passes = list[FilterPass]()
     for person, choices in edits:
         place = await person.place_in(part) if person.place else ""
         resolved = await person.resolve_all(choices)

@@ -41,7 +41,8 @@ class PlayableCopies:
     """Encodes videos as 8-bit H.264, each once and on demand."""
 
     def __init__(self, workspace: Workspace) -> None:
-        self._workspace, self._is_closed = workspace, Event()
+        self._workspace = workspace
+        self._is_closed = Event()
         self._copies: dict[Path, asyncio.Task[Path]] = {}
 
     async def get(self, video: Path) -> Path:

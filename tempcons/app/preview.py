@@ -77,7 +77,8 @@ class PreviewRenderer:
             return {}
         key = track, *((id(weighted.filter), weighted.strength) for weighted in filters)
         if key not in self._renderers:
-            scaled, first = [filter_.scaled(strength) for filter_, strength, _ in filters], track_start()
+            scaled = [filter_.scaled(strength) for filter_, strength, _ in filters]
+            first = track_start()
             self._renderers[key] = filters, Renderer(stack(scaled).layers, lambda _: first), {}
             for weighted, filter_ in zip(filters, scaled, strict=True):
                 notes = self._renderers[key][2][weighted.tile] = _obstacles(filter_, first[0])
@@ -104,7 +105,8 @@ def render_tile(filters: Sequence[Weighted], head: Head, frame: RgbBuffer) -> by
     """Render filters into a frame, and return a JPEG of a small square with the face and the hair."""
     layers = [layer for filter_, strength, _ in filters for layer in filter_.scaled(strength).layers]
     Renderer(layers).render(head.frame_id, frame, [TrackedHead(head, 0)])
-    low, high = head.points[:, :2].min(0), head.points[:, :2].max(0)
+    low = head.points[:, :2].min(0)
+    high = head.points[:, :2].max(0)
     height = float((high - low).max())
     side = max(1, min(round(PORTRAIT_SIDE * height), *frame.size))
     corner = (low + high - side) / 2 - [0, PORTRAIT_RISE * height]

@@ -42,9 +42,12 @@ class Server:
     """
 
     def __init__(self, settings: Sequence[str], temporary: Path) -> None:
-        self.options, self.access = Options.parse(settings, temporary), Access()
-        self.workspace, self.results = Workspace(self.options), Results(self.options.results, temporary / "runs")
-        self.clips, self.camera = ClipRoutes(self.workspace, self.results), CameraRoutes(self.workspace, self.results)
+        self.options = Options.parse(settings, temporary)
+        self.access = Access()
+        self.workspace = Workspace(self.options)
+        self.results = Results(self.options.results, temporary / "runs")
+        self.clips = ClipRoutes(self.workspace, self.results)
+        self.camera = CameraRoutes(self.workspace, self.results)
         self._copies = PlayableCopies(self.workspace)
         self.results.runs.mkdir(parents=True, exist_ok=True)
         try:
@@ -117,7 +120,8 @@ class Server:
         """
         bundled = [tile for tile in self.workspace.library.tiles.values() if tile.section != OWN]
         text, family = request.query["text"], self.options.family
-        tiles, reading = tiles_for_text(text, bundled), parse_text(text, edit_names(bundled))
+        tiles = tiles_for_text(text, bundled)
+        reading = parse_text(text, edit_names(bundled))
         answer = {"tiles": [asdict(tile) for tile in tiles], "shown": True, "notes": reading.notes}
         if len(reading.requests) > 1 or reading.requests[0].strength != 1:  # one plain tile needs no explanation
             answer["reading"] = str(reading)

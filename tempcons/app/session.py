@@ -30,8 +30,12 @@ class Session:
     """
 
     def __init__(self, opened: Opened, workspace: Workspace) -> None:
-        self.name, self.opened, self.workspace = secrets.token_hex(8), opened, workspace
-        self.frames, self.clip, self.part = opened.frames, opened.frames.clip, opened.part
+        self.name = secrets.token_hex(8)
+        self.opened = opened
+        self.workspace = workspace
+        self.frames = opened.frames
+        self.clip = opened.frames.clip
+        self.part = opened.part
         self.people: dict[str, ChosenFace] = {}
         self.renderer = PreviewRenderer()
         self.export: Export | None = None
@@ -107,7 +111,8 @@ class Session:
 
     def state(self, with_frames: bool = True) -> dict[str, Any]:
         """Return all that the page shows of this file, as JSON types."""
-        times_s, people = self.clip.timestamps_s, self.people.values()
+        times_s = self.clip.timestamps_s
+        people = self.people.values()
         edges_s = [*times_s.tolist(), float(times_s[-1] + np.diff(times_s[-2:]).sum())]
         frames = equivalent_frames(len(self.part), self.clip.frames.size)
         durations = load_durations(self.workspace.options.durations("run"))

@@ -54,7 +54,8 @@ def sliders(family: str) -> list[Slider]:
     order, result = [*KNOWN, *is_style], []
     for name in sorted(is_style.keys() - opposites.values(), key=lambda name: (is_style[name], order.index(name))):
         minus = opposites.get(name, "")
-        (title, low, high), (minus_title, _, minus_high) = title_and_range(name), title_and_range(minus)
+        title, low, high = title_and_range(name)
+        minus_title, _, minus_high = title_and_range(minus)
         result.append(Slider(name, minus, title, minus_title, -minus_high if minus else low, high, is_style[name]))
     return result
 

@@ -102,7 +102,8 @@ def edit_names(tiles: Sequence[Tile]) -> list[str]:
 
 def _tile_for(request: Request, tiles: dict[str, Tile]) -> Tile:
     name = DEFAULT_SHADES.get(request.filter, request.filter) or request.edit
-    known, kind = tiles.get(name), name.partition(":")[0]
+    known = tiles.get(name)
+    kind = name.partition(":")[0]
     if known is not None and request.strength == 1:
         return known
     words = " ".join(re.sub(r"[^\w#' -]", " ", request.text.lower()).split())  # other characters separate choices

@@ -38,7 +38,8 @@ class PreviewFrames:
     """
 
     def __init__(self, clip: Clip, folder: Path) -> None:
-        self.clip, self.folder = clip, folder
+        self.clip = clip
+        self.folder = folder
         self.scale = min(1.0, (VIDEO_PX if len(clip.frames) > 1 else PHOTO_PX) / max(clip.frames.size))
 
     def __len__(self) -> int:
@@ -93,7 +94,9 @@ class PersonTracker:
     """Tracks one person through the preview frames, on demand."""
 
     def __init__(self, frames: PreviewFrames, subject: Subject, commercial_use: bool) -> None:
-        self._frames, self._subject, self._parser = frames, subject, choose_parser(commercial_use)
+        self._frames = frames
+        self._subject = subject
+        self._parser = choose_parser(commercial_use)
         self._appearances: list[np.ndarray] = []  # used to recognise the person after a jump
         self._tracked: dict[int, Tracked | None] = {}
         self._pass: Iterator[None] | None = None  # tracks one more frame with each step
@@ -127,7 +130,8 @@ class PersonTracker:
                     self._appearances.append(tracker.appearances[track])
                 packed = HeadSequence(**unpack_heads(pack_heads([head])))
                 tracked = Tracked(packed, *starts.setdefault(track, (index, packed)))
-            self._tracked[index], self._next = tracked, index + 1
+            self._tracked[index] = tracked
+            self._next = index + 1
             yield
 
 

@@ -24,7 +24,8 @@ class Workspace:
     """
 
     def __init__(self, options: Options) -> None:
-        self.options, self.library = options, Library(options.family)
+        self.options = options
+        self.library = Library(options.family)
         self.track = HelperProcess("face tracker", niceness=0)
         self.generate = HelperProcess("generator", NICENESS)
         self._painting = ThreadPoolExecutor(1, "painting")
@@ -46,7 +47,8 @@ class Workspace:
         self, task: Sequence[str], kind: str, stages: Sequence[Stage], frames: int, niceness: int
     ) -> WorkerProcess:
         """Start a worker process; see :class:`WorkerProcess`. Workers with the same task wait for each other."""
-        log, lock = self.new_folder("logs") / f"{task[0]}.log", self.options.temporary / f"{task[0]}.lock"
+        log = self.new_folder("logs") / f"{task[0]}.log"
+        lock = self.options.temporary / f"{task[0]}.lock"
         self._jobs.append(WorkerProcess(task, log, lock, stages, frames, self.options.durations(kind), niceness))
         return self._jobs[-1]
 

@@ -104,7 +104,8 @@ def masked_blur(image: np.ndarray, weight: np.ndarray, sigma: float) -> np.ndarr
 def pixel_grid(size: tuple[int, ...]) -> np.ndarray:
     """Return the coordinates x and y (H, W, 2) float32 of the pixels of an image of size (H, W, ...)."""
     grid = np.empty((*size[:2], 2), np.float32)
-    grid[..., 0], grid[..., 1] = np.arange(size[1], dtype=np.float32), np.arange(size[0], dtype=np.float32)[:, None]
+    grid[..., 0] = np.arange(size[1], dtype=np.float32)
+    grid[..., 1] = np.arange(size[0], dtype=np.float32)[:, None]
     return grid
 
 

@@ -62,7 +62,8 @@ class StreamedFrames:
         max_skip: the largest number of frames that are decoded instead of seeking.
     """
 
-    dtype, ndim = np.dtype(np.uint8), 4
+    dtype = np.dtype(np.uint8)
+    ndim = 4
 
     def __init__(
         self,
@@ -72,7 +73,10 @@ class StreamedFrames:
         filename: Path | None = None,
         max_skip: int = 8,
     ) -> None:
-        self.shape, self.decode, self.convert, self.filename = (*shape, 3), decode, convert, filename
+        self.shape = (*shape, 3)
+        self.decode = decode
+        self.convert = convert
+        self.filename = filename
         self.max_skip = max_skip
         self._cursor: tuple[int, np.ndarray, Iterator[Any]] | None = None  # position, its pixels, the decoder
         self._lock = Lock()
@@ -97,7 +101,8 @@ class StreamedFrames:
             if cursor is not None and 0 <= position - cursor[0] <= self.max_skip:
                 current, pixels, frames = cursor
             else:
-                current, frames = position - 1, self.decode(position)
+                current = position - 1
+                frames = self.decode(position)
             if current < position:
                 pixels = self.convert(next(islice(frames, position - current - 1, None)))
             self._cursor = position, pixels, frames
@@ -115,7 +120,8 @@ def _abandon_decoders() -> None:
     """
     for stream in _streams:
         _inherited_decoders.append(stream._cursor)
-        stream._cursor, stream._lock = None, Lock()
+        stream._cursor = None
+        stream._lock = Lock()
     gc.freeze()  # else the collector would close decoders that the parent has dropped but not yet collected
 
 

@@ -19,7 +19,8 @@ MARGIN = LANCZOS_TAPS + 1  # the distance in px up to which the interpolation re
 
 def warp_images(images: Tensor, flows: Tensor | None) -> Tensor:
     """Warp full images (B, 3, H, W); see :func:`render_warped`."""
-    whole, size = (slice(None), slice(None)), (images.shape[-2], images.shape[-1])
+    whole = (slice(None), slice(None))
+    size = (images.shape[-2], images.shape[-1])
     return render_warped(lambda *window: images[(..., *window)], flows, whole, size)
 
 
@@ -67,7 +68,8 @@ def _resample(images: Tensor, x: Tensor, y: Tensor) -> Tensor:
 
 def _with_midpoints(images: Tensor) -> Tensor:
     """Insert a column between each two of images (B, C, H, W), by Lanczos interpolation; the result has 2W - 1."""
-    width, distances = images.shape[-1], torch.arange(-LANCZOS_TAPS, LANCZOS_TAPS) + 0.5
+    width = images.shape[-1]
+    distances = torch.arange(-LANCZOS_TAPS, LANCZOS_TAPS) + 0.5
     kernel = torch.sinc(distances) * torch.sinc(distances / LANCZOS_TAPS)
     padded = F.pad(images, (LANCZOS_TAPS - 1, LANCZOS_TAPS, 0, 0), "replicate")
     midpoints = torch.zeros_like(images)

@@ -40,7 +40,8 @@ def main(arguments: Sequence[str]) -> None:
     """
     parser = new_parser("doctor", __doc__)
     parser.add_argument("settings", nargs="*", metavar="SETTING", help="the same settings as for a run")
-    overrides, start = parser.parse_args(arguments).settings, time.perf_counter()
+    overrides = parser.parse_args(arguments).settings
+    start = time.perf_counter()
     settings = [f"clip.num_frames={FRAMES}", "logger.wandb=disabled", *overrides]
     settings += one_step(api.compose(*settings).composed)
     # Print this first and flush: a driver crash may end the process without an exception.
@@ -109,5 +110,6 @@ def describe_stages(cache: Path) -> list[str]:
 
 def _print(*lines: str) -> None:
     """Print lines with the home folder replaced by "~", since it reveals the user's name."""
-    text, home = "\n".join(lines), str(Path.home())
+    text = "\n".join(lines)
+    home = str(Path.home())
     print(text.replace(f"{home}{os.sep}", f"~{os.sep}"), flush=True)

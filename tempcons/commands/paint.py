@@ -40,7 +40,8 @@ def main(arguments: Sequence[str]) -> None:
         )
     log_to_terminal()
     keep_freed_memory()
-    clip, pictures = clip_path(files[0]), [Path(os.path.expanduser(text)) for text in files[1:]]
+    clip = clip_path(files[0])
+    pictures = [Path(os.path.expanduser(text)) for text in files[1:]]
     painted = paint(clip, pictures, parse_paint_settings(settings, PAINT_COMMAND_SETTINGS))
     for path in filter(None, (painted.result, painted.layer)):
         print(f"result: {path}")

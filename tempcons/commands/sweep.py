@@ -66,7 +66,8 @@ def read_folder(folder: Path, options: argparse.Namespace) -> None:
         path = (options.out or folder) / f"{folder.resolve().name}.png"
         print(f"plot: {write_plot(jobs_table(jobs, read_metrics(folder)), path)}")
     else:
-        metrics, command = read_metrics(folder, experiment), command_line(folder)
+        metrics = read_metrics(folder, experiment)
+        command = command_line(folder)
         if experiment and experiment not in command and "experiment" in read_jobs(folder):  # that ran another table
             command = shlex.join(["tempcons", "sweep", "paper", str(folder), "--table", options.table])
         if options.command == "table":

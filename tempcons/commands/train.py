@@ -60,7 +60,8 @@ def print_job_settings(package: str | None) -> None:
     with redirect_stdout(io.StringIO()) as unresolved:
         train()
     composed = DictConfig(OmegaConf.create(unresolved.getvalue()))
-    origin, config = Origin.of_job(composed.pop("hydra")), composed
+    origin = Origin.of_job(composed.pop("hydra"))
+    config = composed
     with suppress(ConfigError):  # settings that are missing or wrong are still shown
         config = OmegaConf.create(settings_of_run(composed, origin, computes_on_gpu(composed)))
         used = parse(composed, origin).composed

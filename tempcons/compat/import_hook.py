@@ -35,7 +35,8 @@ class _Alias(Loader):
     """Makes an old name an alias of the current module."""
 
     def __init__(self, old: str, new: str) -> None:
-        self.old, self.new = old, new
+        self.old = old
+        self.new = new
 
     def exec_module(self, module: ModuleType) -> None:
         _warn(self.old, self.new)

@@ -22,7 +22,8 @@ def least_squares(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks) 
 
 def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks) -> Tensor:
     """Return the target minus the direct edit, as (T, 3, S, S) float16 at the flow's resolution."""
-    videos, span = (target_frames(edited, recipe), edited.frames), range(len(edited.frames))
+    videos = (target_frames(edited, recipe), edited.frames)
+    span = range(len(edited.frames))
     return torch.sub(*(downscale_video(frames, span, networks.flow_size) for frames in videos)).half()
 
 

@@ -51,7 +51,8 @@ class Replacement(Layer):
         return replace(self)  # a copy, so that each renderer has its own position in ``blends``
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
-        index, before = int(np.searchsorted(self.aligned.frame_ids, head.frame_id)), frame.read(full_window(frame))
+        index = int(np.searchsorted(self.aligned.frame_ids, head.frame_id))
+        before = frame.read(full_window(frame))
         self._next = {index + 1: self._next.get(index) or self.blends(index)}
         frame.write(full_window(frame), before, next(self._next[index + 1])(before, amount))
 

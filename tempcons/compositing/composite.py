@@ -28,7 +28,8 @@ class Composite:
 
     def render(self, frames: Iterable[Frame], clip: Clip) -> Iterator[Frame]:
         """Edit the frames of ``clip``, which is the source or a part of it."""
-        renderer, geometry = Renderer(self.layers, self.track_start), self.geometry
+        renderer = Renderer(self.layers, self.track_start)
+        geometry = self.geometry
         amounts = self.span.weights(clip.timestamps_s).tolist()
         for frame, frame_id, amount in zip(frames, clip.frame_ids.tolist(), amounts, strict=True):
             indices = np.flatnonzero(geometry.aligned.frame_ids == frame_id).tolist()

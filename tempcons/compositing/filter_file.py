@@ -104,7 +104,8 @@ def _read_description(path: Path, header: Mapping[str, str]) -> dict[str, Any]:
 
 
 def _decode_filter(description: Mapping[str, Any], arrays: Mapping[str, np.ndarray]) -> Filter:
-    kinds, licences = description["layers"], dict(description["licences"])
+    kinds = description["layers"]
+    licences = dict(description["licences"])
     if not 1 <= len(kinds) <= MAX_LAYERS:
         raise ValueError(f"{len(kinds)} layers")
     layers = []

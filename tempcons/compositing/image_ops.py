@@ -74,7 +74,8 @@ def fill_holes(image: np.ndarray, known: np.ndarray) -> np.ndarray:
     weights = known[..., None]
     if min(known.shape) < 3:
         return np.broadcast_to((image * weights).sum((0, 1)) / (known.sum() + 1e-9), image.shape).astype(np.float32)
-    total, weight = cv2.pyrDown(image * weights), cv2.pyrDown(known)
+    total = cv2.pyrDown(image * weights)
+    weight = cv2.pyrDown(known)
     coarse = fill_holes(total / (weight[..., None] + np.float32(1e-9)), np.minimum(2 * weight, 1))
     return weights * image + (1 - weights) * cv2.pyrUp(coarse, dstsize=known.shape[::-1])
 

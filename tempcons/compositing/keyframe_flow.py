@@ -33,7 +33,8 @@ def follow(field: np.ndarray, flow: np.ndarray) -> np.ndarray:
     """Return ``field(p + flow(p))``. Beyond its border, the field continues with its mean slope."""
     grid = pixel_grid(flow.shape)
     slopes = (field[:, -1] - field[:, 0]).mean(0) / field.shape[1], (field[-1] - field[0]).mean(0) / len(field)
-    linear, ends = np.column_stack(slopes), grid + flow
+    linear = np.column_stack(slopes)
+    ends = grid + flow
     return sample(field - cv2.transform(grid, linear), ends) + cv2.transform(ends, linear)
 
 
@@ -61,7 +62,8 @@ def correspond(frame: np.ndarray, source: np.ndarray, finest_level: int = 0) -> 
     """
     forward = dense_flow(frame, source, finest_level)
     ends = pixel_grid(frame.shape) + forward
-    backward, warped = sample(dense_flow(source, frame, 1), ends), sample(source, ends)
+    backward = sample(dense_flow(source, frame, 1), ends)
+    warped = sample(source, ends)
     error, lengths = (flow @ np.ones(2, np.float32) for flow in ((forward + backward) ** 2, forward**2 + backward**2))
     tolerance = ROUND_TRIP_RELATIVE * lengths + 4 * ROUND_TRIP_ABSOLUTE  # the backward flow has half the resolution
     unlike = blur((frame - warped) ** 2, 2) / (blur(frame**2 + warped**2, 2) + 0.02)
@@ -102,7 +104,8 @@ def blend_films(films: Sequence[np.ndarray], weights: Sequence[np.ndarray | floa
     """
     if len(films) == 1:
         return films[0]
-    size, total = films[0].shape[1::-1], sum(weights)
+    size = films[0].shape[1::-1]
+    total = sum(weights)
     fractions = [np.asarray(weight / total, np.float32) for weight in weights]
     if not morph:
         return np.sum([part[..., None] * film for part, film in zip(fractions, films, strict=True)], axis=0)

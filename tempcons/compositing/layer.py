@@ -33,7 +33,9 @@ class Bounds(NamedTuple):
         return values
 
 
-STRENGTH, COLOUR, FLAG = Bounds(1e-6, 100), Bounds(0, 1, (3,)), Bounds(0, 1)
+STRENGTH = Bounds(1e-6, 100)
+COLOUR = Bounds(0, 1, (3,))
+FLAG = Bounds(0, 1)
 
 
 class Layer:

@@ -17,7 +17,8 @@ LUMA = np.array([0.299, 0.587, 0.114])
 
 def estimate_light(head: Head, frame: FrameBuffer) -> tuple[np.ndarray, bool]:
     """Return the colour (3,) of white relative to ``head.light``, and whether the picture has any colour."""
-    brightness, has_colour = head.light.mean(), not is_monochrome(read_crop(frame, head.quad)[0])
+    brightness = head.light.mean()
+    has_colour = not is_monochrome(read_crop(frame, head.quad)[0])
     hue = head.light / brightness
     cast = (hue / SKIN_HUE) ** COLOUR_CAST if has_colour else hue
     # Only the surroundings distinguish dark skin in bright light from light skin in dim light. They may contain nothing

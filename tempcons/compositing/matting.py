@@ -39,14 +39,16 @@ def strand_matte(
         reach: (h, w) where there may be strands outside the mask.
         radius: px over which the mask's edge is uncertain.
     """
-    window, moments = (2 * round(2 * radius) + 3,) * 2, []
+    window = (2 * round(2 * radius) + 3,) * 2
+    moments = []
     for side in (mask, 1 - cv2.dilate(mask, np.ones((3, 3), np.uint8))):
         weight = np.square(side * side)
         total = cv2.blur(weight, window) + np.float32(1e-4)
         mean = cv2.blur(weight * intensity, window) / total
         moments.append((total, mean, np.abs(cv2.blur(weight * intensity**2, window) / total - mean**2)))
     (near_hair, hair, hair_variance), (near_background, background, background_variance) = moments
-    contrast, mask = hair - background, cv2.GaussianBlur(mask, (5, 5), 0)
+    contrast = hair - background
+    mask = cv2.GaussianBlur(mask, (5, 5), 0)
     variance = mask * hair_variance + (1 - mask) * 2 * background_variance
     is_edge = (10 * np.minimum(near_hair, near_background)).clip(0, 1) * np.maximum(reach, (3 * mask).clip(0, 1))
     slope = is_edge * contrast / (contrast**2 + 6 * variance + MATTE_EPS)
@@ -66,6 +68,7 @@ def behind_occluders(head: Head, view: Viewport, before: np.ndarray, after: np.n
     box = grid.step * bounding_box(is_edited & (occluders > 0))
     part = replace(Viewport.around(box, view.size, 2 * MATTE_RADIUS * head.pose.scale), step=grid.step)
     occluders = part.from_view(occluders, replace(grid, left=0, top=0))
-    alpha, after = matte(before[part.slices], occluders, part, head.pose.scale), after.copy()
+    alpha = matte(before[part.slices], occluders, part, head.pose.scale)
+    after = after.copy()
     after[part.slices] = cv2.blendLinear(before[part.slices], after[part.slices], alpha, 1 - alpha)
     return after

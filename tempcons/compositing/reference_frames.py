@@ -53,7 +53,8 @@ def rank_frames(geometry: HeadSequence, count: int) -> list[int]:
     The first is the best frontal frame with a closed mouth; each further one is a good frame unlike the earlier ones.
     """
     views = np.array([geometry.pose(index).view[:2] for index in range(len(geometry))]) / FRONTAL_SINE
-    mouths, quality = mesh.expression(geometry.points), frame_quality(geometry)
+    mouths = mesh.expression(geometry.points)
+    quality = frame_quality(geometry)
     features = np.column_stack([2 * views, mouths])
     chosen = [int(np.argmax(quality / (1 + (views**2).sum(1) + mouths[:, 0] ** 2)))]
     distance = np.full(len(geometry), np.inf)

@@ -28,7 +28,8 @@ class Renderer:
     """
 
     def __init__(self, layers: Sequence[Layer], track_start: TrackStart | None = None) -> None:
-        self.layers, self._track_start = layers, track_start
+        self.layers = layers
+        self._track_start = track_start
         self._fitted: dict[int, list[Layer]] = {}  # the fitted layers of each track in the last frame
 
     def fit(self, frame: FrameBuffer, head: Head, track: int) -> list[Layer]:

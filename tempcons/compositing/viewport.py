@@ -116,7 +116,8 @@ class Viewport:
         of the luma's Laplacian gives about the sharpness of bicubic interpolation in a third of its time.
         """
         x, y = self.upsample_maps(offsets)
-        x, y = x + np.arange(self.size[1], dtype=np.float32), y + np.arange(self.size[0], dtype=np.float32)[:, None]
+        x = x + np.arange(self.size[1], dtype=np.float32)
+        y = y + np.arange(self.size[0], dtype=np.float32)[:, None]
         warped = sample(image, (x, y))
         fraction = offsets - np.floor(offsets)
         half_variance = self.upsample(cv2.transform(fraction * (1 - fraction), np.full((1, 2), 0.25)))

@@ -24,7 +24,8 @@ class ValidationSchedule(pl.Callback):
     """
 
     def __init__(self, every_epochs: int) -> None:
-        self.every_epochs, self.step_before = every_epochs, 0
+        self.every_epochs = every_epochs
+        self.step_before = 0
 
     def on_train_batch_start(self, trainer: pl.Trainer, *_: Any) -> None:
         self.step_before = trainer.global_step
@@ -53,7 +54,10 @@ class CurveRecord(pl.Callback):
     def __init__(
         self, run: str | None, phase: str, folder: Path, start: dict[str, float] | None, gradients: bool
     ) -> None:
-        self.run, self.phase, self.folder, self.gradients = run, phase, folder, gradients
+        self.run = run
+        self.phase = phase
+        self.folder = folder
+        self.gradients = gradients
         self.validated = {} if start is None else {0: start}  # the validation metrics by step
 
     def state_dict(self) -> dict[str, Any]:
@@ -77,7 +81,8 @@ class CurveRecord(pl.Callback):
         pl_module.log_dict(self.validated.get(trainer.global_step, {}), sync_dist=trainer.world_size > 1)
 
     def on_before_backward(self, trainer: pl.Trainer, pl_module: Any, loss: Tensor) -> None:
-        terms, pl_module.loss_terms = pl_module.loss_terms, {}
+        terms = pl_module.loss_terms
+        pl_module.loss_terms = {}
         point = {"train/loss": loss.item()} | {f"train/loss_{name}": term.item() for name, term in terms.items()}
         if self.gradients:
             with without_preconditioning(pl_module):

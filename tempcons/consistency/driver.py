@@ -87,7 +87,8 @@ class Phases:
         """
         if phase not in PHASES:
             raise ConfigError("config", f"phase = {phase!r}", f"known: {', '.join(PHASES)}")
-        results, codes = dict[str, Rendering](), self.video.codes
+        results = dict[str, Rendering]()
+        codes = self.video.codes
         self._final_phase = "phase1" if phase == "latent" else "phase2"
         if phase not in ("direct", "generator"):
             results["phase1"] = self._refined = self.refine_codes()
@@ -116,7 +117,8 @@ class Phases:
 
     def refine_codes(self) -> Rendering:
         """Phase 1: refine the direct edit's codes, so that the frames are consistent along their flow."""
-        module, generator = self.latent_phase(), self.video.generator
+        module = self.latent_phase()
+        generator = self.video.generator
         folder = self._fit_anew(module, self.video.codes)
         codes, frames, outcome = self.sharp_codes(module)
         self.report_guard("phase1", outcome, folder, frames)
@@ -181,7 +183,8 @@ class Phases:
         Args:
             path: the file for their frames; None keeps them in memory.
         """
-        video, refined = self.video, module.refine(self.video.codes)
+        video = self.video
+        refined = module.refine(self.video.codes)
 
         def render(share: float) -> Frames:
             return render_frames(video.generator, video.codes.lerp(refined, share), path, self.networks.device)
@@ -309,7 +312,8 @@ class Phases:
 
     def latent_phase(self, mapper: nn.Module | None = None) -> LatentMLPPhase:
         """Create the module of phase 1, with the recipe's MLP unless another is given."""
-        video, networks = self.video, self.networks
+        video = self.video
+        networks = self.networks
         recipe = self.recipe.on_devices(self.trainer_for("phase1").device_count)
         torch.manual_seed(self.seed)  # the random state would depend on which earlier stages were cached
         if self.is_calm and mapper is None:
@@ -323,7 +327,9 @@ class Phases:
 
     def generator_phase(self) -> GeneratorTunePhase:
         """Create the module of phase 2."""
-        video, recipe, networks = self.video, self.recipe.on_devices(self.trainer.device_count), self.networks
+        video = self.video
+        recipe = self.recipe.on_devices(self.trainer.device_count)
+        networks = self.networks
         regularisation = networks.sample_codes, networks.alpha_interp
         module = GeneratorTunePhase(
             video.generator, *regularisation, networks.perceptual, recipe, video.domain == "in", self.seed
@@ -368,7 +374,8 @@ class Phases:
         Raises:
             KeyboardInterrupt: stopped by the user.
         """
-        name, settings = module.phase_name, module.settings
+        name = module.phase_name
+        settings = module.settings
         pairs = self.pairs(None if name == "phase1" else codes, self.validates)
         torch.manual_seed(self.seed)
         callbacks = [

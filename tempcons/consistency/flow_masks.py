@@ -25,7 +25,10 @@ class RenderedPair:
     """
 
     def __init__(self, images: Tensor, size: int, lpips: FeatureDistance, lambda_l1: float = 1.0) -> None:
-        self.images, self.size, self.lpips, self.lambda_l1 = images.clamp(-1, 1), size, lpips, lambda_l1
+        self.images = images.clamp(-1, 1)
+        self.size = size
+        self.lpips = lpips
+        self.lambda_l1 = lambda_l1
 
     @cached_property
     def features(self) -> Features:
@@ -89,7 +92,9 @@ class FlowMaskCallback(pl.Callback):
     """
 
     def __init__(self, flow: FlowNetwork, size: int, recipe: Recipe) -> None:
-        self.flow, self.size, self.recipe = flow, size, recipe
+        self.flow = flow
+        self.size = size
+        self.recipe = recipe
 
     def setup(self, trainer: pl.Trainer, pl_module: pl.LightningModule, stage: str) -> None:
         pl_module.flow_masks = self  # type: ignore[assignment]
@@ -108,7 +113,8 @@ class FlowMaskCallback(pl.Callback):
         """
         anchor, frame = pair.small.chunk(2)
         forward, backward = self.flow.pair(anchor, frame)
-        flow, reverse_flow = torch.cat([forward, backward]), torch.cat([backward, forward])
+        flow = torch.cat([forward, backward])
+        reverse_flow = torch.cat([backward, forward])
         error = round_trip_error(flow, reverse_flow)
         warped, in_bounds = warp(torch.cat([frame, anchor]), flow)
         input_distance = difference = small_difference = None
@@ -120,7 +126,8 @@ class FlowMaskCallback(pl.Callback):
         if unoccluded is not None and self.recipe.mask_parts:
             unoccluded = downscale(unoccluded, pair.size)
             # LPIPS has a wide receptive field, so a mask alone would still pull a closed eye towards the open one.
-            visible, warped = visible * unoccluded, unoccluded * warped + (1 - unoccluded) * pair.small
+            visible = visible * unoccluded
+            warped = unoccluded * warped + (1 - unoccluded) * pair.small
         mask = fuse_masks(visible, small_difference) * in_bounds
         return PairFlow(flow, error, visible * in_bounds, mask, warped, input_distance, difference)
 

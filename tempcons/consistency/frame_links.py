@@ -38,7 +38,8 @@ class FrameLink:
     def between(cls, a: SourcedFrame, b: SourcedFrame) -> "FrameLink":
         """Estimate the link from a to b. Each flow stays within one video, as a drawing can't be matched to a photo."""
         guess = coarse_flow(a.edit, b.edit)
-        flow, round_trip = fine_flow(a.edit, b.edit, guess), chained(guess, coarse_flow(b.edit, a.edit))
+        flow = fine_flow(a.edit, b.edit, guess)
+        round_trip = chained(guess, coarse_flow(b.edit, a.edit))
         if a.source is None or b.source is None:
             change = real_change(a.edit, b.edit, flow) / FLICKER_TOLERANCE**2
         else:

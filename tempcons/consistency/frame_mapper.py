@@ -29,7 +29,8 @@ class FrameMapper(nn.Module):
         self.mean = nn.Buffer(codes.mean(0), persistent=False)
         self.centred = nn.Buffer((codes - self.mean).flatten(1), persistent=False)
         self.table = nn.Parameter(torch.zeros_like(codes) if start is None or not alpha else start / alpha)
-        self.unit, self.spread = unit, codes.var(0).mean().sqrt().item() / (alpha or 1.0)
+        self.unit = unit
+        self.spread = codes.var(0).mean().sqrt().item() / (alpha or 1.0)
 
     def forward(self, codes: Tensor) -> Tensor:
         with torch.autocast(codes.device.type, enabled=False):

@@ -43,7 +43,8 @@ class GeneratorTunePhase(ConsistencyPhase):
         torch.Size([4, 3, 64, 64])
     """
 
-    phase_name, trained = "phase2", ("generator",)
+    phase_name = "phase2"
+    trained = ("generator",)
 
     def __init__(
         self,
@@ -61,7 +62,9 @@ class GeneratorTunePhase(ConsistencyPhase):
         self.generator.unfreeze(recipe.first_layer, last_tuned_layer(generator, recipe, in_domain))
         # Weights act on all frames and positions alike. Noise maps let one part move while the rest is steadied.
         self.noises = self.generator.unfreeze_moving_noises() if recipe.phase2.noise_lr else []
-        self.sample_codes, self.alpha_interp, self.seed = sample_codes, alpha_interp, seed
+        self.sample_codes = sample_codes
+        self.alpha_interp = alpha_interp
+        self.seed = seed
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_II = L_photo + lambda_eps L_eps + lambda_r L_r + lambda_M L_M (Eq. 5); out-of-domain no L_M (Eq. 8)."""

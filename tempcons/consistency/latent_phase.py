@@ -42,7 +42,8 @@ class LatentMLPPhase(ConsistencyPhase):
         torch.Size([4, 4, 8, 8])
     """
 
-    phase_name, trained = "phase1", ("mapper",)
+    phase_name = "phase1"
+    trained = ("mapper",)
 
     def __init__(
         self,
@@ -55,7 +56,8 @@ class LatentMLPPhase(ConsistencyPhase):
     ) -> None:
         super().__init__(lpips, recipe)
         self.generator = generator.requires_grad_(False).eval()
-        self.mapper, self.proxy = mapper, proxy or thumbnails
+        self.mapper = mapper
+        self.proxy = proxy or thumbnails
         self.proxy_cache: dict[int, Tensor] = {}  # the proxy's rendering of the direct edit, by frame id
 
     def at_rendered_size(self, batch: Batch) -> Batch:
@@ -133,8 +135,10 @@ class LatentMLPPhase(ConsistencyPhase):
 
 def build_mapper(edited: EditedVideo, recipe: Recipe, start: Tensor | None = None) -> nn.Module:
     """Create the untrained MLP that the recipe selects; see :class:`MotionMapper` for ``start``."""
-    generator, unit = edited.generator, CodeUnit.of(edited.generator, edited.codes)
-    codes, start = generator.to_rows(edited.codes), None if start is None else generator.to_rows(start)
+    generator = edited.generator
+    unit = CodeUnit.of(edited.generator, edited.codes)
+    codes = generator.to_rows(edited.codes)
+    start = None if start is None else generator.to_rows(start)
     if recipe.mapper == "frames":
         return FrameMapper(codes, recipe.alpha, start, unit)
     if recipe.mapper == "motion":

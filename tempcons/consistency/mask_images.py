@@ -38,7 +38,8 @@ class MaskImages(pl.Callback):
     """
 
     def __init__(self, folder: Path, edited: EditedVideo, codes: Tensor) -> None:
-        self.path, self.dataset = folder / MASKS_FILE, PairDataset(edited, codes, "anchor", None)
+        self.path = folder / MASKS_FILE
+        self.dataset = PairDataset(edited, codes, "anchor", None)
 
     @torch.no_grad()
     def on_fit_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
@@ -46,7 +47,8 @@ class MaskImages(pl.Callback):
             return
         # Lightning has moved the module to the CPU by now; move it back to the flow network's device.
         pl_module.to(trainer.strategy.root_device)
-        dataset, pairs = self.dataset, self.dataset.pairs
+        dataset = self.dataset
+        pairs = self.dataset.pairs
         tensors: dict[str, Tensor] = {}
         for anchor, frame in (pairs[index] for index in evenly_spaced(len(pairs), SAVED_PAIRS)):
             indices = [anchor, frame]

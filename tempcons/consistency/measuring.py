@@ -33,7 +33,9 @@ class Measurements:
         measure: Callable[[Evaluator, Frames, str], VideoMetrics] = Evaluator.measure,
     ) -> None:
         self.positions = positions = np.arange(len(video.frames)) if positions is None else np.asarray(positions)
-        self.frame_ids, self.device, self._measure = video.frame_ids[positions].tolist(), networks.device, measure
+        self.frame_ids = video.frame_ids[positions].tolist()
+        self.device = networks.device
+        self._measure = measure
         self.evaluator = Evaluator(
             direct=(direct := video.frames.select(positions)),
             flows=[flow for flow in (networks.measuring_flow, networks.second_flow) if flow is not None],

@@ -55,10 +55,13 @@ class MotionMapper(nn.Module):
         unit: CodeUnit | None = None,
     ) -> None:
         super().__init__()
-        centred, self.gain = (codes - codes.mean(0)).flatten(1), TUNED_ALPHA / alpha if alpha else 1.0
+        centred = (codes - codes.mean(0)).flatten(1)
+        self.gain = TUNED_ALPHA / alpha if alpha else 1.0
         singular_values, axes = principal_axes(centred)
         axes = axes[:COMPONENTS].T / singular_values[:COMPONENTS].clamp_min(1e-2).sqrt()  # half whitened
-        self.mean, self.typical, self.unit = nn.Buffer(codes.mean(0)), typical, unit
+        self.mean = nn.Buffer(codes.mean(0))
+        self.typical = typical
+        self.unit = unit
         self.axes = nn.Buffer(axes / (centred @ axes).norm(dim=1).mean().clamp_min(1e-2))
         self.hidden = nn.Parameter(torch.randn(axes.shape[1] + 1, HIDDEN_UNITS))
         spread = STEP_SIZE if init == "random" else 0
@@ -92,7 +95,8 @@ class FittedLayers(nn.Module):
         axes = axes.T / singular_values.clamp_min(1e-3 * singular_values[0] + 1e-6)
         units = min(UNITS_PER_FRAME * len(inputs), MAX_START_UNITS)
         self.axes = nn.Buffer(axes / (inputs @ axes).norm(dim=1).mean().clamp_min(1e-6))
-        self.hidden, self.bias = nn.Buffer(torch.randn(axes.shape[1], units)), nn.Buffer(torch.randn(units))
+        self.hidden = nn.Buffer(torch.randn(axes.shape[1], units))
+        self.bias = nn.Buffer(torch.randn(units))
         self.basis = nn.Buffer(principal_axes(outputs)[1][:START_COMPONENTS].clone())
         features = self.features(inputs)
         gram = features.T @ features + 1e-3 * len(inputs) * torch.eye(units)

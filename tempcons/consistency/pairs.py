@@ -44,7 +44,9 @@ class PairDataset(Dataset):
     def __init__(self, edited: EditedVideo, codes: Tensor, pairs: str, target: Frames | None) -> None:
         self.pairs = anchor_pairs(edited.windows) * ANCHOR_REPEATS[pairs]
         self.pairs += neighbour_pairs(edited.scenes) if pairs in ("neighbour", "both") else []
-        self.codes, self.frame_ids, self.masks = codes.detach().cpu(), edited.frame_ids, edited.masks
+        self.codes = codes.detach().cpu()
+        self.frame_ids = edited.frame_ids
+        self.masks = edited.masks
         self.videos = {"direct": edited.frames}
         if edited.domain == "in":
             assert edited.aligned is not None, "an in-domain edit needs its source"
@@ -73,7 +75,8 @@ class RaritySampler(DistributedSampler):
 
     def __init__(self, dataset: Dataset, world_size: int, rank: int, seed: int, weights: Tensor, batch: int) -> None:
         super().__init__(dataset, world_size, rank, seed=seed)
-        self.cumulative, self.batch = weights.double().cumsum(0) / weights.double().sum(), batch
+        self.cumulative = weights.double().cumsum(0) / weights.double().sum()
+        self.batch = batch
 
     def __iter__(self) -> Iterator[int]:
         random = torch.Generator().manual_seed(hash((self.seed, self.epoch, self.rank)) % 2**63)
@@ -91,7 +94,8 @@ class ResumedSampler(DistributedSampler):
 
     def __init__(self, sampler: DistributedSampler, epoch: int, done: int) -> None:
         super().__init__(sampler.dataset, sampler.num_replicas, sampler.rank)
-        self.sampler, self.done = sampler, {epoch: done}
+        self.sampler = sampler
+        self.done = {epoch: done}
         self.set_epoch(epoch)  # a loader's workers begin before Lightning sets it
 
     def __iter__(self) -> Iterator[int]:
@@ -141,7 +145,9 @@ class AnchorPairDataModule(pl.LightningDataModule):
     ) -> None:
         super().__init__()
         self.dataset = PairDataset(edited, codes, pairs, target)
-        self.pairs_per_step, self.seed, self.workers = pairs_per_step, seed, workers
+        self.pairs_per_step = pairs_per_step
+        self.seed = seed
+        self.workers = workers
         self.rarity = edited.rarity if rare_frames else None
         self.validation = validation
         self.resumed_at: tuple[int, int] | None = None  # the epoch, and how many of its samples are done
@@ -150,9 +156,11 @@ class AnchorPairDataModule(pl.LightningDataModule):
         """Return the position of the next batch, for a checkpoint."""
         assert self.trainer is not None
         loop = self.trainer.fit_loop
-        epoch, batches = loop.epoch_progress.current.ready - 1, loop.batch_idx + 1
+        epoch = loop.epoch_progress.current.ready - 1
+        batches = loop.batch_idx + 1
         if epoch < 0 or batches >= self.trainer.num_training_batches:
-            epoch, batches = epoch + 1, 0
+            epoch = epoch + 1
+            batches = 0
         return {"epoch": epoch, "samples": batches * self.pairs_per_step}
 
     def load_state_dict(self, state_dict: dict[str, int]) -> None:

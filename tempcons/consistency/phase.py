@@ -41,7 +41,8 @@ class ConsistencyPhase(PartialCheckpointModule):
 
     def __init__(self, lpips: FeatureDistance, recipe: Recipe) -> None:
         super().__init__()
-        self.lpips, self.recipe = lpips, recipe
+        self.lpips = lpips
+        self.recipe = recipe
         losses = losses_of_phase(recipe, self.phase_name)
         self.added_weights = {name: config.weight for name, config in losses.items()}
         # Without the suffix, a loss called "train" would hide a method of the container.
@@ -151,7 +152,8 @@ class ConsistencyPhase(PartialCheckpointModule):
         Args:
             noises: parameters of the network that have the learning rate ``noise_lr``.
         """
-        settings, noise_ids = self.settings, set(map(id, noises))
+        settings = self.settings
+        noise_ids = set(map(id, noises))
         trained = [weight for weight in network.parameters() if weight.requires_grad and id(weight) not in noise_ids]
         scale = [network.lr_scale] if isinstance(network, ImageGenerator) else []
         fused = not self.trainer.gradient_clip_val  # in mixed precision, Lightning can't clip with a fused optimiser

@@ -46,7 +46,8 @@ class Mean:
 
     def carried(self, link: FrameLink, factor: float) -> "Mean":
         """Move the mean to the frame at which a link starts, and multiply its weight by the trust and a factor."""
-        soft, sharp = warp(self.colours, link.flow), warp(self.colours, link.flow, sharp=True)
+        soft = warp(self.colours, link.flow)
+        sharp = warp(self.colours, link.flow, sharp=True)
         colours = cv2.addWeighted(soft, BILINEAR_SHARE, sharp, 1 - BILINEAR_SHARE, 0)
         weight = factor * link.trust * warp(self.weight, link.flow)
         return Mean(colours, weight)
@@ -78,7 +79,8 @@ class RegisteredMean:
     """
 
     def __init__(self, edited: EditedVideo, anchor_weight: float, data_weight: float) -> None:
-        self.edited, self.size = edited, reduced_size(edited.frames.size, SOLVED_PX)
+        self.edited = edited
+        self.size = reduced_size(edited.frames.size, SOLVED_PX)
         self.memory = min(1 / (1 + data_weight), MAX_MEMORY)
         self.anchor_weight = anchor_weight * self.memory
         self.frame = lru_cache(8)(self._read)
@@ -89,7 +91,8 @@ class RegisteredMean:
         return map(self._corrected, self.edited.frames.stream(), means)
 
     def _means(self, scene: range) -> Iterator[Mean]:
-        frames, past = list[LinkedFrame](), None
+        frames = list[LinkedFrame]()
+        past = None
         for start in range(0, len(scene), BLOCK):
             missing = scene[start + len(frames) : start + BLOCK + LOOK_AHEAD]
             with opencv_in_one_thread():  # DIS gives another flow for each number of threads
@@ -112,7 +115,8 @@ class RegisteredMean:
     def _linked(self, position: int, scene: range) -> LinkedFrame:
         mean = Mean.of(self.frame(position).edit)
         for window, share in self.edited.window_shares(position).items() if self.anchor_weight else ():
-            anchor, link = Mean.of(self.frame(window.anchor).edit), self._link(position, window.anchor)
+            anchor = Mean.of(self.frame(window.anchor).edit)
+            link = self._link(position, window.anchor)
             mean = mean.joined(anchor.carried(link, share * self.anchor_weight))
         if position == scene.start:
             return LinkedFrame(mean.colours, None)
@@ -122,7 +126,8 @@ class RegisteredMean:
     def _link(self, position: int, other: int, nearby: Sequence[int] = ()) -> FrameLink:
         """Link two frames, except at parts that open or close between them, or between any two ``nearby`` frames."""
         link = FrameLink.between(self.frame(position), self.frame(other))
-        masks, side = self.edited.masks, self.size[0]
+        masks = self.edited.masks
+        side = self.size[0]
         if masks is None:
             return link
         firsts, seconds = zip(*combinations(nearby or (position, other), 2), strict=True)
@@ -138,5 +143,6 @@ class RegisteredMean:
 
     def _corrected(self, frame: np.ndarray, mean: Mean) -> np.ndarray:
         """Give a frame (H, W, 3) a mean's colours. It keeps its finest detail, which no mean preserves."""
-        change, size = mean.colours - resized(frame, self.size), size_of(frame)
+        change = mean.colours - resized(frame, self.size)
+        size = size_of(frame)
         return frame + resized(change - finest_detail(change), size)

@@ -107,7 +107,8 @@ def read_result(
     codes = tensors["codes.first"].expand(len(tensors["codes.varying"]), *tensors["codes.first"].shape).clone()
     codes[:, tensors["codes.varies"]] = tensors["codes.varying"]
     changed = {name.removeprefix(WEIGHTS): value for name, value in tensors.items() if name.startswith(WEIGHTS)}
-    changed, unchanged = _with_plain_names(changed), _with_plain_names(header["unchanged"])
+    changed = _with_plain_names(changed)
+    unchanged = _with_plain_names(header["unchanged"])
     tuned = _original(path, header, generator)
     if isinstance(tuned, FaceGenerator):  # the tensors that were fitted to the clip have other shapes
         for name in dict(tuned.noises.named_buffers()):

@@ -158,7 +158,8 @@ class Recipe:
         """
         first = count**0.5 if self.phase1.is_divided else 1
         second = count**0.5 if self.phase2.is_divided else 1
-        phase1, phase2 = self.phase1.with_rates_times(first), self.phase2.with_rates_times(second)
+        phase1 = self.phase1.with_rates_times(first)
+        phase2 = self.phase2.with_rates_times(second)
         return replace(self, phase1=phase1, phase2=phase2, weight_decay=second * self.weight_decay)
 
 

@@ -34,7 +34,8 @@ def last_sharp_state(render: Callable[[float], Frames], direct: Frames, minimum:
         direct: the same frames of the direct edit.
         minimum: the least sharpness, relative to the direct edit's.
     """
-    reference, measured = _total_sharpness(direct), dict[float, float]()
+    reference = _total_sharpness(direct)
+    measured = dict[float, float]()
     for share in SHARES:
         frames = render(share)
         measured[share] = _total_sharpness(frames) / reference if reference else 1.0

@@ -43,7 +43,8 @@ def calm_residuals(edited: EditedVideo) -> Tensor:
     def mix_of(frames: range) -> Tensor:
         samples = downscale_video(edited.frames, frames, CALM_PX)
         find_parts = _changing_in_source if edited.masks is None else _mean_parts
-        parts, eye = find_parts(edited, frames, samples.shape[-1]), torch.eye(len(frames), dtype=torch.float64)
+        parts = find_parts(edited, frames, samples.shape[-1])
+        eye = torch.eye(len(frames), dtype=torch.float64)
         samples -= samples.mean(0)
         outside, inside = (_gram(samples * weights.sqrt()) for weights in (1 - parts, parts))
         # If the parts fill the frame, the ridge must still exceed the rounding errors of their term.
@@ -80,7 +81,8 @@ def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float
 
 def _mixed_residuals(edited: EditedVideo, mix_of: Callable[[range], Tensor]) -> Tensor:
     """Return the residuals (T, ...), given the mix (N, N) of a window's N frames. Overlaps are cross-faded."""
-    residuals, change = torch.zeros_like(edited.codes), spatial_change if edited.codes.ndim == 4 else mixed_change
+    residuals = torch.zeros_like(edited.codes)
+    change = spatial_change if edited.codes.ndim == 4 else mixed_change
     for window in (window for window in edited.windows if len(window.frames) > 1):
         span = slice(window.frames.start, window.frames.stop)
         fade = torch.tensor([edited.window_shares(position)[window] for position in window.frames])

@@ -72,11 +72,13 @@ def steadied(edited: EditedVideo, recipe: Recipe) -> Iterator[np.ndarray]:
     That solver tells motion from flicker by the source. Without one, the registered mean takes its place: it is steady,
     and has the edit's motion.
     """
-    count, source = len(edited.frames), edited.aligned
+    count = len(edited.frames)
+    source = edited.aligned
     if source is None:
         guide = averaged(edited, replace(recipe, target_data=GUIDE_DATA_WEIGHT))
         source = Frames(np.stack([frame.round().clip(0, 255).astype(np.uint8) for frame in guide]))
     videos = Videos.of(LazyFrames(count, edited.frames.take), LazyFrames(count, source.take))
     surveys = [survey_scene(videos, scene) for scene in edited.scenes]
-    strength, reach = 1 / (1 + recipe.target_data), round(REACH_PER_ANCHOR_WEIGHT * recipe.target_anchor)
+    strength = 1 / (1 + recipe.target_data)
+    reach = round(REACH_PER_ANCHOR_WEIGHT * recipe.target_anchor)
     return steady_frames(videos, surveys, strength, reach=reach)

@@ -36,7 +36,8 @@ class ValidationPairs:
     """
 
     def __init__(self, table: Evaluator, direct: VideoMetrics, measured: np.ndarray) -> None:
-        self.direct, self.errors = direct, ERRORS if table.source is not None else ERRORS[:1]
+        self.direct = direct
+        self.errors = ERRORS if table.source is not None else ERRORS[:1]
         candidates = np.array([first for first, _ in table.neighbours] or [0])
         errors = np.nan_to_num([_column(direct, name)[candidates] for name in self.errors]) + 1e-12
         # The root gives calm pairs a chance too, since a phase may add an error where there was none.

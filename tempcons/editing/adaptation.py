@@ -46,7 +46,8 @@ def blend_generators(base: ImageGenerator, adapted: FaceGenerator, strength: flo
         return adapted
     if require_stylegan(base, "an adapted generator").channels != adapted.channels:
         raise WeightsError("edit", "the adapted generator's layers differ from the base's", "set edit.strength=1")
-    blended, state = copy.deepcopy(adapted), base.state_dict()
+    blended = copy.deepcopy(adapted)
+    state = base.state_dict()
     for name, value in blended.state_dict().items():
         value.lerp_(state[name].to(value), 1 - strength)
     return blended

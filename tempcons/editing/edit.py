@@ -48,7 +48,8 @@ def edit(
         ConfigError: the anchor is not among the frames.
         WeightsError: a file is missing, damaged, or made for another generator.
     """
-    family, ids = context.family, latents.frame_ids.tolist()
+    family = context.family
+    ids = latents.frame_ids.tolist()
     if anchor is not None and anchor not in ids:
         finding = f"anchor = {anchor} is not a frame of the clip"
         raise ConfigError("edit", finding, f"its frames are {ids[0]} to {ids[-1]}")

@@ -64,8 +64,11 @@ class TextTraining(PartialCheckpointModule):
     def __init__(self, family: Family, clip: list[TextImageModel], editor: TrainedEditor, seed: int) -> None:
         super().__init__()
         self.generator = family.stylegan("training towards a text")
-        self.clip, self.on_device = clip, nn.ModuleList(clip)
-        self.edit, self.settings, self.seed = editor, editor.training, seed
+        self.clip = clip
+        self.on_device = nn.ModuleList(clip)
+        self.edit = editor
+        self.settings = editor.training
+        self.seed = seed
 
     @abstractmethod
     def loss(self, before: Tensor, codes: Tensor, noise: list[Tensor]) -> Tensor:
@@ -91,7 +94,8 @@ class TextTraining(PartialCheckpointModule):
 
     def text_loss(self, before: Tensor, after: Tensor) -> Tensor:
         """Sum the directional and global loss of images (B, 3, S, S) in [-1, 1] over the weighted CLIP models."""
-        settings, loss = self.settings, after.new_zeros(())
+        settings = self.settings
+        loss = after.new_zeros(())
         weights = settings.clip.values()
         for model, weight, text_change, target in zip(self.clip, weights, self.directions, self.targets, strict=True):
             features = model.images(after)
@@ -144,7 +148,8 @@ class GeneratorTraining(TextTraining):
 
     def result(self) -> dict[str, Tensor]:
         """Return the generator's changed weights, as trained minus base."""
-        state, base = self.network.state_dict(), self.generator.state_dict()
+        state = self.network.state_dict()
+        base = self.generator.state_dict()
         return {name: value - base[name] for name, value in state.items() if not torch.equal(value, base[name])}
 
 
@@ -157,8 +162,12 @@ def train_towards_text(
         WeightsError: the CLIP package or weights are missing, or CLIP finds no difference between the prompts.
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
-    family, trainer, seed, training = context.family, context.trainer.alone(), context.seed, editor.training
-    paths, kind = registry.require(training.clip), type(editor).__name__
+    family = context.family
+    trainer = context.trainer.alone()
+    seed = context.seed
+    training = editor.training
+    paths = registry.require(training.clip)
+    kind = type(editor).__name__
     depends = {
         "texts": [editor.source, editor.target],
         "training": asdict(training),

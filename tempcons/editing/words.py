@@ -49,7 +49,8 @@ def load_change(source: str, target: str, backwards: bool) -> tuple[Callable[[Te
     Args:
         backwards: for a negative strength; the result is the negated change from ``target`` to ``source``.
     """
-    model, text = LinearTextModel(), text_change(source, target)
+    model = LinearTextModel()
+    text = text_change(source, target)
     files = [model.record, registry.record(TEXT_MODEL_WEIGHTS[0])]
     if backwards:
         return lambda codes: -model.change(codes, -text), files
@@ -71,7 +72,8 @@ class LinearTextModel:
 
     def __init__(self) -> None:
         asset = load_asset("words", "words")
-        self.record, self.levels = asset.record, asset.config["levels"]
+        self.record = asset.record
+        self.levels = asset.config["levels"]
         self.mobility = torch.tensor(asset.config["ease"])
         self.mean, self.basis, self.axes, self.slope, self.std = (
             asset.tensors[name] for name in ("mean", "basis", "axes", "slope", "spread")

@@ -43,13 +43,16 @@ def track_face(clip: Clip, config: AlignConfig, size: int, cache: Cache, commerc
         ConfigError: the requested face doesn't exist.
     """
     if config.landmarks_path:
-        survey, landmarks = None, _read_landmarks(Path(config.landmarks_path), clip)
+        survey = None
+        landmarks = _read_landmarks(Path(config.landmarks_path), clip)
         cuts = find_cuts(clip.frames.stream()) if config.scene_cuts else []
     else:
         survey = survey_clip(clip, replace(config, face=0) if config.face == "all" else config, cache, commercial_use)
-        landmarks, cuts = np.full((len(clip.frames), 5, 2), np.nan), survey.cuts.tolist()
+        landmarks = np.full((len(clip.frames), 5, 2), np.nan)
+        cuts = survey.cuts.tolist()
         landmarks[survey.positions] = np.stack([survey.heads.points[:, part, :2].mean(1) for part in FIVE_POINTS], 1)
-    detected, cut_ids = ~np.isnan(landmarks).any((1, 2)), clip.frame_ids[cuts].tolist()
+    detected = ~np.isnan(landmarks).any((1, 2))
+    cut_ids = clip.frame_ids[cuts].tolist()
     shows_others = ~detected & (survey.shows_others if survey else False)
     positions = _edited_positions(clip.frame_ids, detected, shows_others, config)
     if cuts:
@@ -169,7 +172,8 @@ def _check_missing(frame_ids: np.ndarray, detected: np.ndarray, policy: str) -> 
 
 def _check_size(tracked: dict[str, np.ndarray], frame_size: tuple[int, int], size: int) -> None:
     """Raise InputError if a crop is degenerate or outside the frame; warn if it is small or partly outside."""
-    sides, outside = side_px(tracked["quads"]), outside_fraction(tracked["quads"], frame_size)
+    sides = side_px(tracked["quads"])
+    outside = outside_fraction(tracked["quads"], frame_size)
     invalid = tracked["frame_ids"][~((sides > 1) & (outside < 1))].tolist()
     if invalid:
         finding = f"the landmarks in frames {id_ranges(invalid)} don't describe a face inside the image"

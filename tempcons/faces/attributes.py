@@ -29,7 +29,8 @@ def attribute_features(attribute: str, encoder: FaceEncoder, images: Tensor) -> 
 @torch.no_grad()
 def detect_attributes(frames: Frames, attributes: Iterable[str] = REGIONS) -> list[str]:
     """Return the attributes that most aligned frames show: "glasses", "beard", "hat" (also hood, scarf or helmet)."""
-    encoder, weights = load_own_encoder()[0], load_asset("attributes", "classifiers").tensors
+    encoder = load_own_encoder()[0]
+    weights = load_asset("attributes", "classifiers").tensors
     images = frames.images(evenly_spaced(len(frames), NUM_FRAMES))
     return [name for name in attributes if (attribute_features(name, encoder, images) @ weights[name]).median() > 0]
 

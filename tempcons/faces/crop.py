@@ -39,7 +39,8 @@ def face_axes(landmarks: np.ndarray) -> tuple[np.ndarray, np.ndarray, np.ndarray
         ValueError: the number of landmarks is neither 5 nor 68.
     """
     if landmarks.shape[-2:] == (68, 2):
-        left, right = landmarks[..., 36:42, :].mean(-2), landmarks[..., 42:48, :].mean(-2)
+        left = landmarks[..., 36:42, :].mean(-2)
+        right = landmarks[..., 42:48, :].mean(-2)
         mouth = (landmarks[..., 48, :] + landmarks[..., 54, :]) / 2
     elif landmarks.shape[-2:] == (5, 2):
         left, right = landmarks[..., 0, :], landmarks[..., 1, :]
@@ -115,10 +116,14 @@ def crop_face(frame: np.ndarray, quad: np.ndarray, size: int, fade: bool = False
     """
     side = float(side_px(quad))
     border = max(round(BORDER * side), 3)
-    low, high = np.floor(quad.min(0)).astype(int) - border, np.ceil(quad.max(0)).astype(int) + border
-    first, last = np.maximum(low, 0), np.minimum(high, frame.shape[1::-1])
-    region, quad = frame[first[1] : last[1], first[0] : last[0]].astype(np.float32), quad - first
-    image, overhang = sample(region, quad, size), np.stack([first - low, high - last])
+    low = np.floor(quad.min(0)).astype(int) - border
+    high = np.ceil(quad.max(0)).astype(int) + border
+    first = np.maximum(low, 0)
+    last = np.minimum(high, frame.shape[1::-1])
+    region = frame[first[1] : last[1], first[0] : last[0]].astype(np.float32)
+    quad = quad - first
+    image = sample(region, quad, size)
+    overhang = np.stack([first - low, high - last])
     if fade and overhang.max() > border - SLACK_PX:
         image = _fade(image, region, quad, np.maximum(overhang, round(PADDING * side)), BLUR * side)
     return np.rint(image.clip(0, 255)).astype(np.uint8)
@@ -149,7 +154,8 @@ def _fade(image: np.ndarray, region: np.ndarray, quad: np.ndarray, widths: np.nd
     Source: Karras et al. 2019, appendix C, and the FFHQ data set's published preparation.
     """
     (left, above), (right, below) = widths.tolist()
-    line, to_source = np.arange(len(image), dtype=np.float32), crop_to_source(quad, len(image))
+    line = np.arange(len(image), dtype=np.float32)
+    to_source = crop_to_source(quad, len(image))
     x, y = (across * line + (down * line[:, None] + start) for across, down, start in to_source.tolist())
     # The depth is 1 at the outer edge of the padding, 0 at the edge of the frame, and negative inside the frame.
     sides = -x / left, -y / above, (x + 1 - region.shape[1]) / right, (y + 1 - region.shape[0]) / below
@@ -162,7 +168,9 @@ def _fade(image: np.ndarray, region: np.ndarray, quad: np.ndarray, widths: np.nd
 
 def _sample_blurred(image: np.ndarray, quad: np.ndarray, size: int, blur_px: float) -> np.ndarray:
     """Like :func:`sample`, after a wide Gaussian blur, which is computed on a downscaled image for speed."""
-    step, radius, sides = max(int(blur_px / MIN_BLUR_PX), 1), BLUR_RADIUS * blur_px, np.array(image.shape[1::-1])
+    step = max(int(blur_px / MIN_BLUR_PX), 1)
+    radius = BLUR_RADIUS * blur_px
+    sides = np.array(image.shape[1::-1])
     # Pad before downscaling: otherwise the reflection axis would differ from that of the sharp crop.
     before, after = np.ceil([radius - quad.min(0), quad.max(0) + radius - sides]).clip(0).astype(int)
     after += -(before + sides + after) % step  # pad to a multiple of the downscaling factor

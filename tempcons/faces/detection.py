@@ -114,7 +114,8 @@ def _run_detector(frame: FrameBuffer, window: Window, quarters: int = 0, zoom: i
 
 def _decode(anchor: int, logit: float, offsets: np.ndarray) -> Detection:
     row, column = divmod(anchor, INPUT_PX // STRIDE_PX)
-    pairs, origin = offsets.reshape(-1, 2).astype(np.float64), (np.array([column, row]) + 0.5) * STRIDE_PX
+    pairs = offsets.reshape(-1, 2).astype(np.float64)
+    origin = (np.array([column, row]) + 0.5) * STRIDE_PX
     centre, left, right, nose, mouth = pairs[[0, 2, 3, 4, 5]] + origin
     corner = MOUTH_CORNER * (right - left)
     box = np.concatenate([centre - pairs[1] / 2, centre + pairs[1] / 2])
@@ -124,9 +125,11 @@ def _decode(anchor: int, logit: float, offsets: np.ndarray) -> Detection:
 
 def _merge_overlapping(faces: list[Detection]) -> list[Detection]:
     """Apply weighted non-maximum suppression: average each group of overlapping faces, highest score first."""
-    remaining, merged = sorted(faces, key=lambda face: -face.score), []
+    remaining = sorted(faces, key=lambda face: -face.score)
+    merged = []
     while remaining:
-        best, overlaps = remaining[0], [remaining[0].overlap(face.box) for face in remaining[1:]]
+        best = remaining[0]
+        overlaps = [remaining[0].overlap(face.box) for face in remaining[1:]]
         group = [best, *(face for face, overlap in zip(remaining[1:], overlaps, strict=True) if overlap > MERGE_IOU)]
         remaining = [face for face, overlap in zip(remaining[1:], overlaps, strict=True) if overlap <= MERGE_IOU]
         scores = [face.score for face in group]

@@ -35,7 +35,8 @@ class EditedCrops(EditedVideo):
         """Return the edit of the frames at ascending positions, which must contain the anchor."""
         edges = np.searchsorted(positions, [*(scene.start for scene in self.scenes), len(self.frame_ids)]).tolist()
         scenes = tuple(range(start, stop) for start, stop in pairwise(edges) if start < stop)
-        anchor, per_frame = list(positions).index(self.anchor), ("frame_ids", "rarity")
+        anchor = list(positions).index(self.anchor)
+        per_frame = ("frame_ids", "rarity")
         return replace(
             self.select(positions),
             unedited=self.unedited and self.unedited.select(positions),

@@ -118,7 +118,8 @@ def estimate_geometry(clip: Clip, aligned: Aligned, cache: Cache, survey: Survey
 
 def _heads_at(clip: Clip, landmarks: np.ndarray, parser: Parser) -> Iterator[Head]:
     """Yield the heads of one scene at given landmarks (T, K, 2)."""
-    tracker, last = HeadTracker(parser, clip.fps, LOOKAHEAD), None
+    tracker = HeadTracker(parser, clip.fps, LOOKAHEAD)
+    last = None
     for index, frame in enumerate(map(RgbBuffer, prefetch(clip.frames.stream()))):
         shift = landmarks[index].mean(0) - landmarks[max(index - 1, 0)].mean(0)
         tracked = detect_mesh(frame, last.points + np.append(shift, 0)) if last and last.confidence else None

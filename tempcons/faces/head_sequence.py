@@ -35,7 +35,8 @@ class HeadSequence:
 
     def head(self, index: int) -> Head:
         """Return the head of one frame."""
-        points, confidence = self.points[index].astype(np.float64), float(self.confidence[index])
+        points = self.points[index].astype(np.float64)
+        confidence = float(self.confidence[index])
         return Head(points, self.velocity[index], confidence, self.quads[index], self.light[index], self.masks(index))
 
     def pose(self, index: int) -> Pose:

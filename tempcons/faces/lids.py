@@ -29,7 +29,8 @@ def refine_lids(image: np.ndarray, points: np.ndarray) -> np.ndarray:
     Raises:
         WeightsError: the network's file is missing or damaged.
     """
-    template, points = load_template(), points.copy()
+    template = load_template()
+    points = points.copy()
     scale = template.pose_of(points).scale
     for contour, side in ((CONTOUR, 1), (template.mirror[CONTOUR], -1)):  # the network sees the right eye mirrored
         outer, inner = points[contour[[0, INNER_CORNER]], :2]

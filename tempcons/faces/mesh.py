@@ -60,7 +60,8 @@ class FaceMesh:
     def _infer(self, pixels: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
         logit, points = sorted(self.network(pixels), key=np.size)
         points = points.reshape(POINTS, 3).astype(np.float64)
-        in_image, scale = transform(window, points[:, :2]), np.linalg.norm(window[:, 0])
+        in_image = transform(window, points[:, :2])
+        scale = np.linalg.norm(window[:, 0])
         return np.column_stack([in_image, scale * points[:, 2]]), float(0.5 + 0.5 * np.tanh(logit.item() / 2))
 
 
@@ -90,7 +91,8 @@ def face_window(points: np.ndarray) -> np.ndarray:
     down = down / max(float(np.linalg.norm(down)), 1e-9)
     axes = np.array([[down[1], -down[0]], down])
     upright = points[:, :2] @ axes.T
-    low, high = upright.min(0), upright.max(0)
+    low = upright.min(0)
+    high = upright.max(0)
     side = MARGIN * max(float((high - low).max()), 1.0)
     return np.column_stack([side / INPUT_PX * axes.T, ((low + high - side) / 2) @ axes])
 
@@ -103,7 +105,8 @@ def opposite_points(contour: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
 
 def opening(points: np.ndarray, contour: np.ndarray) -> np.ndarray:
     """Return the central gap (...) of lips or eyelids, relative to the face's height, for meshes (..., 468, 3)."""
-    upper, lower = contour[len(contour) // 4], contour[3 * len(contour) // 4]
+    upper = contour[len(contour) // 4]
+    lower = contour[3 * len(contour) // 4]
     gap, height = (points[..., a, :] - points[..., b, :] for a, b in ((upper, lower), (FOREHEAD, CHIN)))
     return np.linalg.norm(gap, axis=-1) / np.linalg.norm(height, axis=-1)
 

@@ -43,15 +43,18 @@ class HeadImage:
     @classmethod
     def around(cls, frame: FrameBuffer, points: np.ndarray) -> HeadImage:
         """Copy the region around a mesh (468, 3); if that is outside the frame, copy the nearest part of the frame."""
-        pose, size = load_template().pose_of(points), np.array(frame.size[::-1])
+        pose = load_template().pose_of(points)
+        size = np.array(frame.size[::-1])
         reduction = max(2 * CROP_HALF_SIDE * pose.scale / CROP_PX, 1.0)
         step = int(np.clip(reduction + 0.65, 1, size.min()))
         centre = pose.to_image(CROP_CENTRE)[:2]
         low = ((centre - REGION_RADIUS * pose.scale) // step * step).clip(0, size - step).astype(int)
         high = np.ceil(centre + REGION_RADIUS * pose.scale).clip(low + step, size).astype(int)
-        (left, top), (right, bottom) = low.tolist(), high.tolist()
+        left, top = low.tolist()
+        right, bottom = high.tolist()
         window = slice(top, bottom), slice(left, right)
-        pixels, residual = frame.read(window, step), reduction / step
+        pixels = frame.read(window, step)
+        residual = reduction / step
         # The remaining factor is at most 1.35, so bilinear resizing doesn't alias.
         if residual > 1 and min(pixels.shape[:2]) > residual:
             pixels = cv2.resize(pixels, None, fx=1 / residual, fy=1 / residual)
@@ -139,7 +142,8 @@ def find_mesh(frame: FrameBuffer, landmarks: np.ndarray, tracked: MeshDetection 
 
     If the network sees no face, the result is the template fitted to the landmarks, with confidence 0.
     """
-    template, attempts = load_template(), []
+    template = load_template()
+    attempts = []
     guess = template.fit_to_landmarks(landmarks)
     if tracked is not None:
         points = tracked.measurement.points

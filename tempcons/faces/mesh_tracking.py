@@ -20,7 +20,8 @@ from tempcons.faces.template import load_template
 
 CROP_PX = 256
 # The head crop's half side and centre, in head coordinates. For a frontal face, this is about FFHQ's crop.
-CROP_HALF_SIDE, CROP_CENTRE = 2.0, np.array([0, 0.2, 0.3])
+CROP_HALF_SIDE = 2.0
+CROP_CENTRE = np.array([0, 0.2, 0.3])
 LOST = 0.9  # presence score below which the face is detected again
 ABSENT = 0.1  # presence score below which there is no mesh
 # This distance between the meshes of an image and of its mirror image, in eye distances, halves the confidence.
@@ -111,15 +112,18 @@ def correct_yaw(measurement: Measurement, head_mask: np.ndarray) -> Measurement:
     Args:
         head_mask: (S, S) mask of face and hair in [0, 1], on the measurement's :func:`head_quad`.
     """
-    template, points = load_template(), measurement.points
+    template = load_template()
+    points = measurement.points
     pose = template.pose_of(points)
-    side, pivot = np.sign(pose.view[0]), points[mesh.NOSE_BRIDGE]
+    side = np.sign(pose.view[0])
+    pivot = points[mesh.NOSE_BRIDGE]
     max_angle = np.clip((abs(pose.view[0]) - TURNED[0]) / (TURNED[1] - TURNED[0]), 0, 1) * MAX_YAW_CORRECTION
     if not max_angle or not measurement.confidence:
         return measurement
     is_far = (side * template.shape[:, 0] > 0) & (template.shape[:, 1] < template.shape[mesh.NOSE_TIP, 1])
     far_side = points[is_far] - pivot
-    angles, axis = np.linspace(0, max_angle, 12), -side * pose.rotation[:, 1]
+    angles = np.linspace(0, max_angle, 12)
+    axis = -side * pose.rotation[:, 1]
     rotated = np.stack([far_side @ cv2.Rodrigues(angle * axis)[0].T + pivot for angle in angles])
     positions = transform(source_to_crop(head_quad(points), len(head_mask)), rotated[..., :2]).astype(np.float32)
     outside = (1 - 2 * sample(head_mask, positions, padding="zeros")).clip(0).mean(1)
@@ -142,7 +146,8 @@ def track_step(
         quads: (4, 2) corners of these crops, which differ only by a translation.
         face_mask: (S, S) mask in [0, 1] of the unoccluded face in the first crop.
     """
-    confidence, (first, second) = min(previous.confidence, current.confidence), images
+    confidence = min(previous.confidence, current.confidence)
+    first, second = images
     points = mesh_in_crop(previous.points, quads[0], CROP_PX)
     measured = mesh_in_crop(current.points, quads[1], CROP_PX)
     tracked, interpolation = _flow_points()
@@ -183,7 +188,8 @@ def _flow_time_constants() -> np.ndarray:
 @cache
 def _flow_points() -> tuple[np.ndarray, np.ndarray]:
     """Return the indices (K,) of evenly spread mesh points, and the weights (468, K) that interpolate between them."""
-    shape, chosen = load_template().shape, load_template().spread_points(mesh.NOSE_TIP, FLOW_POINTS)
+    shape = load_template().shape
+    chosen = load_template().spread_points(mesh.NOSE_TIP, FLOW_POINTS)
     distances = np.linalg.norm(shape[chosen, None] - shape, axis=2).T
     weights = np.exp(-((distances / FLOW_RADIUS) ** 2))
     return chosen, weights / weights.sum(1, keepdims=True)
@@ -199,11 +205,14 @@ def rigid_motion(points: np.ndarray, tracked: np.ndarray, flow: np.ndarray, weig
         weights: (K,) initial weights of these measurements.
     """
     x, y, z = (points - points.mean(0)).T
-    ones, zeros = np.ones_like(x), np.zeros_like(x)
+    ones = np.ones_like(x)
+    zeros = np.zeros_like(x)
     # Shift along x and y, scale, and rotation about x, y and z.
     basis = np.array([[ones, zeros, x, zeros, z, -y], [zeros, ones, y, -z, zeros, x], [zeros, zeros, z, y, -x, zeros]])
-    design, measured = np.concatenate(basis[:2, :, tracked], axis=1), flow.T.ravel()
-    prior, robust = np.diag(1e-3 * (design**2).mean(1) + 1e-9), weights
+    design = np.concatenate(basis[:2, :, tracked], axis=1)
+    measured = flow.T.ravel()
+    prior = np.diag(1e-3 * (design**2).mean(1) + 1e-9)
+    robust = weights
     for _ in range(IRLS_ITERATIONS):
         weighted = design * np.concatenate([robust, robust])
         parameters = np.linalg.solve(weighted @ design.T + prior, weighted @ measured)
@@ -225,7 +234,8 @@ class MeshSmoother:
     def __init__(self) -> None:
         self._eliminated = deque[tuple[np.ndarray, np.ndarray]]()  # p_t = offset + gain * p_t+1
         # The diagonal and the right-hand side of the latest frame's equation.
-        self._diagonal, self._rhs = np.ones((mesh.POINTS, 1)), np.zeros((mesh.POINTS, 3))
+        self._diagonal = np.ones((mesh.POINTS, 1))
+        self._rhs = np.zeros((mesh.POINTS, 3))
         self._unreleased = 0
 
     @property
@@ -236,7 +246,8 @@ class MeshSmoother:
     def add(self, measurement: Measurement, step: Step | None) -> None:
         """Add a frame and the step that leads to it, which is None for the first frame."""
         weight = LEAST_WEIGHT + measurement.confidence**2
-        diagonal, rhs = np.full((mesh.POINTS, 1), weight), weight * measurement.points
+        diagonal = np.full((mesh.POINTS, 1), weight)
+        rhs = weight * measurement.points
         if step is not None:
             coupling = step.weights[:, None]
             offset = (self._rhs - coupling * step.motion) / (self._diagonal + coupling)
@@ -244,7 +255,9 @@ class MeshSmoother:
             diagonal, rhs = diagonal + coupling * (1 - gain), rhs + coupling * (step.motion + offset)
             if self._unreleased:
                 self._eliminated.append((offset, gain))
-        self._diagonal, self._rhs, self._unreleased = diagonal, rhs, self._unreleased + 1
+        self._diagonal = diagonal
+        self._rhs = rhs
+        self._unreleased = self._unreleased + 1
 
     def release(self, count: int) -> list[np.ndarray]:
         """Return the meshes (468, 3) of all unreleased frames in order, and release the first ``count`` of them."""

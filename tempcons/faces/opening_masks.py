@@ -52,9 +52,11 @@ class OpeningMasks(PartMasks):
         return _covering(self.openings.mean(0, keepdim=True), size)
 
     def unoccluded(self, frames: Sequence[int], others: Sequence[int], size: int) -> Tensor:
-        current, other = self.openings[list(frames)], self.openings[list(others)]
+        current = self.openings[list(frames)]
+        other = self.openings[list(others)]
         changed = (((current - other)[..., 4].abs() - GAP_RAMP[0]) / (GAP_RAMP[1] - GAP_RAMP[0])).clamp(0, 1)
-        centres, radii = current[..., :2].clone(), current[..., 2:4].maximum(other[..., 2:4])
+        centres = current[..., :2].clone()
+        radii = current[..., 2:4].maximum(other[..., 2:4])
         centres[:, 0, 1] -= ABOVE_MOUTH / 2
         radii[:, 0] += ABOVE_MOUTH / 2
         inside = _ellipses(centres, radii, size)

@@ -54,7 +54,8 @@ class PoseFitter:
         singular, u, vt = cv2.SVDecomp(moments[:3].T)
         if cv2.determinant(u @ vt) < 0:  # turn a reflection into a rotation
             u[:, 2], singular[2] = -u[:, 2], -singular[2]
-        rotation, scale = u @ vt, max(float(singular.sum()) / self._variance, 1e-9)
+        rotation = u @ vt
+        scale = max(float(singular.sum()) / self._variance, 1e-9)
         return Pose(rotation, scale, moments[3] - scale * (rotation @ self._mean))
 
 

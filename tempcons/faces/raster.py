@@ -40,7 +40,8 @@ class Raster:
         planes = np.zeros((3, len(ax) + 1, values.shape[1]), np.float32)
         planes.transpose(0, 2, 1)[..., :-1] = slope_x, slope_y, corners[:, 0] - slope_x * x[0] - slope_y * y[0]
         planes[2, -1] = outside
-        index, (height, width) = self.index.astype(np.intp), self.index.shape
+        index = self.index.astype(np.intp)
+        height, width = self.index.shape
         image, down, offset = (table.take(index, axis=0).reshape(height, -1) for table in planes)
         image *= np.arange(width, dtype=np.float32).repeat(values.shape[1])
         down *= np.arange(height, dtype=np.float32)[:, None]
@@ -75,15 +76,18 @@ def fragments(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) 
     if points.shape[1] == 3:
         order = order[np.argsort(-points[:, 2].take(triangles.T[:, order]).sum(0))]
     corners = np.argsort(ys[:, order], axis=0) * len(triangles) + order  # from the top down
-    x, y = xs.take(corners), ys.take(corners)
+    x = xs.take(corners)
+    y = ys.take(corners)
     line, rows = _enumerate_intervals(y[0], y[2], size[0])
-    x, y = x.take(line, axis=1), y.take(line, axis=1)
+    x = x.take(line, axis=1)
+    y = y.take(line, axis=1)
 
     def edge(upper: int, lower: int) -> np.ndarray:
         """Return the edge's x on each scan line. It is identical for both adjacent triangles, which avoids gaps."""
         return x[upper] + (rows - y[upper]) * (x[lower] - x[upper]) / np.maximum(y[lower] - y[upper], 1e-12)
 
-    long, short = edge(0, 2), np.where(rows < y[1], edge(0, 1), edge(1, 2))
+    long = edge(0, 2)
+    short = np.where(rows < y[1], edge(0, 1), edge(1, 2))
     span, columns = _enumerate_intervals(np.minimum(long, short), np.maximum(long, short), size[1])
     return (rows * size[1]).take(span) + columns, order.take(line).take(span)
 

@@ -23,7 +23,8 @@ def steady_quads(quads: np.ndarray, meshes: np.ndarray, time_scale: float) -> np
     Args:
         time_scale: the number of frames beyond which the given quads dominate.
     """
-    centre, axis = _complex(quads.mean(1)), _complex(quads[:, 3] - quads[:, 0]) / 2
+    centre = _complex(quads.mean(1))
+    axis = _complex(quads[:, 3] - quads[:, 0]) / 2
     points = (_complex(meshes[:, load_template().rigid > 0]) - centre[:, None]) / axis[:, None]
     motions = np.array(list(map(fit_similarity, points, np.diff(points, axis=0)))).reshape(-1, 2)
     path = solve_head_path(motions, time_scale)
@@ -51,7 +52,8 @@ def fit_similarity(points: np.ndarray, displacements: np.ndarray) -> np.ndarray:
 
     Iteratively reweighted least squares minimises the absolute error, so that blinks and frowns have little effect.
     """
-    design, weights = np.stack([np.ones_like(points), points], axis=1), np.ones(len(points))
+    design = np.stack([np.ones_like(points), points], axis=1)
+    weights = np.ones(len(points))
     for _ in range(IRLS_ITERATIONS):
         solution = np.linalg.lstsq(design * weights[:, None], displacements * weights, rcond=None)[0]
         errors = np.abs(displacements - design @ solution)

@@ -45,7 +45,8 @@ class Template:
 
     def spread_points(self, first: int, count: int) -> np.ndarray:
         """Return the indices of evenly spread points, by farthest-point sampling from the index ``first``."""
-        chosen, distances = [first], np.full(mesh.POINTS, np.inf)
+        chosen = [first]
+        distances = np.full(mesh.POINTS, np.inf)
         while len(chosen) < count:
             distances = np.minimum(distances, self.distances_to(chosen[-1:]))
             chosen.append(int(distances.argmax()))

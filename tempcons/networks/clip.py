@@ -41,7 +41,9 @@ class TextImageModel(nn.Module):
     ) -> None:
         super().__init__()
         self.network: Any = network
-        self.tokens, self.prompts, self.size = tokens, prompts, size
+        self.tokens = tokens
+        self.prompts = prompts
+        self.size = size
         self.requires_grad_(False).eval()
 
     def images(self, images: Tensor) -> Tensor:

@@ -181,7 +181,9 @@ class PretrainedEncoder(nn.Module):
         iterations: int = ITERATIONS,
     ) -> None:
         super().__init__()
-        self.encoder, self.generator, self.iterations = encoder, generator, iterations
+        self.encoder = encoder
+        self.generator = generator
+        self.iterations = iterations
         self.latent_avg = nn.Buffer(latent_avg)
         self.requires_grad_(False).eval()
 

@@ -45,7 +45,8 @@ class InvertedResidual(nn.Module):
 
 def make_trunk(stages: Sequence[tuple[int, int, int, int, int]]) -> nn.ModuleList:
     """Build the stem and the blocks of ``stages``, a prefix of ``STAGES``."""
-    trunk, in_channels = nn.ModuleList([nn.Sequential(SameConv(3, 32, 3, 2), nn.ReLU6())]), 32
+    trunk = nn.ModuleList([nn.Sequential(SameConv(3, 32, 3, 2), nn.ReLU6())])
+    in_channels = 32
     for count, kernel, stride, expansion, channels in stages:
         for index in range(count):
             trunk.append(InvertedResidual(in_channels, channels, kernel, 1 if index else stride, expansion))
@@ -61,7 +62,8 @@ def normalise(images: Tensor) -> Tensor:
 
 def trunk_features(trunk: nn.ModuleList, images: Tensor, layers: Sequence[int]) -> list[Tensor]:
     """Run a trunk on images (B, 3, H, W) in [-1, 1], and return the outputs of the layers with these indices."""
-    x, outputs = normalise(images), []
+    x = normalise(images)
+    outputs = []
     for index, layer in enumerate(trunk):
         x = layer(x)
         if index in layers:
@@ -84,7 +86,8 @@ class FaceEncoder(nn.Module):
 
     def __init__(self, levels: tuple[int, ...] = (*[1] * 8, 10), style_dim: int = 512, rank: int = 320) -> None:
         super().__init__()
-        self.levels, self.style_dim = tuple(levels), style_dim
+        self.levels = tuple(levels)
+        self.style_dim = style_dim
         self.trunk = make_trunk(STAGES)
         self.reduce = nn.Linear(FEATURES + DETAILS, rank)
         self.codes = nn.Linear(rank, len(levels) * style_dim)

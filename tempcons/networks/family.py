@@ -140,10 +140,12 @@ def load_family_generator(config: FamilyConfig, device: torch.device) -> tuple[I
         return ModuleGenerator.of_component(build_module(config.generator), device), None, []
     if config.generator in registry.entries():
         default_size = (CPU_SIZE if device.type == "cpu" else GPU_SIZE) if config.generator == MOBILE else None
-        loaded, own = load_published(config.generator, config.size or default_size), []
+        loaded = load_published(config.generator, config.size or default_size)
+        own = []
     else:
         path = Path(config.generator).expanduser()
-        loaded, own = load_generator(path, config.size), [registry.own_record(path, "generator")]
+        loaded = load_generator(path, config.size)
+        own = [registry.own_record(path, "generator")]
     return loaded.generator.requires_grad_(False), loaded.latent_avg, [*loaded.files, *own]
 
 

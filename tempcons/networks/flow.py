@@ -73,7 +73,8 @@ class DISFlow(OpenCVFlow):
     """
 
     def __init__(self, upscale: int = 2) -> None:
-        self.upscale, self.name = upscale, f"dis-medium-x{upscale}"
+        self.upscale = upscale
+        self.name = f"dis-medium-x{upscale}"
 
     def estimate(self, a: np.ndarray, b: np.ndarray) -> np.ndarray:
         height, width = a.shape

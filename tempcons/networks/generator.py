@@ -20,7 +20,8 @@ from tempcons.errors import ConfigError, check_shape
 from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, Noise
 
 MOTION_ROWS = 8  # leading rows of W+ that control shape and motion; the later rows control colour
-LEAKY_SLOPE, ACTIVATION_GAIN = 0.2, math.sqrt(2.0)
+LEAKY_SLOPE = 0.2
+ACTIVATION_GAIN = math.sqrt(2.0)
 
 # The side in px of the largest noise map with motion components. Finer ones gain too little for their cost.
 MAX_MOTION_NOISE_SIZE = 32
@@ -92,7 +93,8 @@ class FaceGenerator(ImageGenerator):
 
     def __init__(self, size: int, n_latent: int, style_dim: int, n_mlp: int, z_dim: int | None) -> None:
         super().__init__(size, n_latent, style_dim)
-        self.n_mlp, self.z_dim = n_mlp, z_dim or style_dim
+        self.n_mlp = n_mlp
+        self.z_dim = z_dim or style_dim
         widths = [self.z_dim] + [style_dim] * n_mlp
         layers = [EqualLinear(a, b, lr_mul=0.01, activate=True) for a, b in pairwise(widths)]
         self.style = nn.Sequential(PixelNorm(), *layers)
@@ -119,7 +121,8 @@ class FaceGenerator(ImageGenerator):
         """Warp full images (B, 3, S, S) of codes (B, L, D) by the fields in ``motion``, if there are any."""
         if self.motion is None:
             return images
-        weights, late = w.detach()[:, -1, -len(self.motion) :].float(), self.late_fields
+        weights = w.detach()[:, -1, -len(self.motion) :].float()
+        late = self.late_fields
         with torch.autocast(w.device.type, enabled=False):
             images = warp_images(images, torch.tensordot(weights[:, late:], self.motion[late:], dims=1))
             if late:

@@ -21,7 +21,8 @@ class _Graph:
     """A TFLite graph that is built operator by operator; values are indices of tensors (1, H, W, C)."""
 
     def __init__(self) -> None:
-        self.graph, self.buffers = schema.SubGraphT(tensors=[], operators=[]), [schema.BufferT()]
+        self.graph = schema.SubGraphT(tensors=[], operators=[])
+        self.buffers = [schema.BufferT()]
         self.codes: list[int] = []
 
     def tensor(self, shape: list[int], data: np.ndarray | None = None) -> int:
@@ -54,7 +55,9 @@ class _Graph:
             code, order = Operator.DEPTHWISE_CONV_2D, (1, 2, 3, 0)
             options = schema.DepthwiseConv2DOptionsT(depthMultiplier=1, **values)
         else:
-            code, order, options = Operator.CONV_2D, (0, 2, 3, 1), schema.Conv2DOptionsT(**values)
+            code = Operator.CONV_2D
+            order = (0, 2, 3, 1)
+            options = schema.Conv2DOptionsT(**values)
         return self.apply(code, [x, weight.transpose(order), bias], [1, side, side, len(weight)], options)
 
     def add(self, x: int, y: int) -> int:
@@ -62,7 +65,8 @@ class _Graph:
 
     def resize(self, x: int, side: int) -> int:
         """Bilinear."""
-        size, options = np.full(2, side, np.int32), schema.ResizeBilinearOptionsT(halfPixelCenters=True)
+        size = np.full(2, side, np.int32)
+        options = schema.ResizeBilinearOptionsT(halfPixelCenters=True)
         return self.apply(Operator.RESIZE_BILINEAR, [x, size], [1, side, side, self.shape(x)[3]], options)
 
     def repeat(self, x: int) -> int:
@@ -75,7 +79,8 @@ class _Graph:
         return self.apply(Operator.DEPTH_TO_SPACE, [four], shape, schema.DepthToSpaceOptionsT(blockSize=2))
 
     def to_bytes(self, x: int, y: int) -> bytes:
-        self.graph.inputs, self.graph.outputs = [x], [y]
+        self.graph.inputs = [x]
+        self.graph.outputs = [y]
         codes = [schema.OperatorCodeT(deprecatedBuiltinCode=code, builtinCode=code) for code in self.codes]
         model = schema.ModelT(version=3, operatorCodes=codes, subgraphs=[self.graph], buffers=self.buffers)
         builder = flatbuffers.Builder(1 << 22)
@@ -100,7 +105,8 @@ def to_tflite(state: Mapping[str, np.ndarray], side: int = SIZE) -> bytes:
         return graph.conv(x, weight, bias - gain * mean, Activation.RELU)
 
     image = graph.tensor([1, side, side, 3])
-    x, taps = conv(image, "trunk.0.0", Activation.RELU6, 2), list[int]()
+    x = conv(image, "trunk.0.0", Activation.RELU6, 2)
+    taps = list[int]()
     for number in range(1, TAPS[-1] + 1):
         block = f"trunk.{number}"
         y = conv(x, f"{block}.expand", Activation.RELU6) if f"{block}.expand.weight" in state else x

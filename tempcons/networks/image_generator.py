@@ -36,7 +36,10 @@ class ImageGenerator(nn.Module, ABC):
 
     def __init__(self, size: int, n_latent: int, style_dim: int) -> None:
         super().__init__()
-        self.size, self.n_latent, self.style_dim, self.checkpointing = size, n_latent, style_dim, False
+        self.size = size
+        self.n_latent = n_latent
+        self.style_dim = style_dim
+        self.checkpointing = False
 
     @abstractmethod
     def synthesis(self, w: Tensor, noise: Noise = "const") -> Tensor:

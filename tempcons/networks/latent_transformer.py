@@ -17,7 +17,8 @@ class LatentTransformerNetwork(nn.Module):
 
     def __init__(self, n_latent: int = 18, style_dim: int = 512) -> None:
         super().__init__()
-        self.n_latent, self.style_dim = n_latent, style_dim
+        self.n_latent = n_latent
+        self.style_dim = style_dim
         self.dense = nn.ModuleList(EqualLinear(style_dim, style_dim) for _ in range(n_latent))
 
     def forward(self, w: Tensor, coefficient: Tensor, rows: int | None = None) -> Tensor:

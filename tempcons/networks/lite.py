@@ -14,7 +14,8 @@ class LiteNetwork:
     """A TFLite model with one input, on one core; several threads may call it."""
 
     def __init__(self, model: bytes) -> None:
-        self._interpreter, self._lock = Interpreter(model_content=model, num_threads=1), Lock()
+        self._interpreter = Interpreter(model_content=model, num_threads=1)
+        self._lock = Lock()
         with _without_greeting():
             self._interpreter.allocate_tensors()
         self._input = self._interpreter.get_input_details()[0]["index"]

@@ -36,7 +36,8 @@ class LevelsMapper(nn.Module):
         init: Literal["random", "zero"] = "random",
     ) -> None:
         super().__init__()
-        self.style_dim, self.n_latent = style_dim, n_latent
+        self.style_dim = style_dim
+        self.n_latent = n_latent
         self.levels = {
             name: slice(*rows.indices(n_latent))
             for name, rows in LEVELS.items()

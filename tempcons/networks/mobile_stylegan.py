@@ -96,7 +96,8 @@ class SeparableConv(nn.Module):
         """(B, C, H, W) features and (B, D) codes to (B, C', H, W) features, or to a window of them."""
         x = F.conv2d(x, (self.spatial * SLOW_LR_MUL).to(x.dtype), padding=1, groups=x.shape[1])
         if window is not None:
-            x, noise = _crop(x, window), None if noise is None else noise[(..., *window)]
+            x = _crop(x, window)
+            noise = None if noise is None else noise[(..., *window)]
         if noise is not None and noise.shape[1] == 1:  # a fitted noise map already includes its weight
             noise = self.noise["weight"] * noise
         return styled_mix(x, self.weight.flatten(1), self.modulation(w) * self.scale, self.bias * SLOW_LR_MUL, noise)
@@ -191,7 +192,8 @@ class MobileStyleGAN(FaceGenerator):
     ) -> None:
         super().__init__(size, n_latent, style_dim, n_mlp, None)
         self.channels = dict(channels or CHANNELS)
-        first, last = self.channels[4], self.channels[max(self.channels)]
+        first = self.channels[4]
+        last = self.channels[max(self.channels)]
         self.input = ConstantInput(first)
         self.conv1 = FirstConv(first, style_dim)
         self.blocks = nn.ModuleList(Block(a, b, style_dim) for a, b in pairwise(self.channels.values()))
@@ -255,7 +257,8 @@ class MobileStyleGAN(FaceGenerator):
         field = _receptive_field((rows, columns), size, start.shape[-1])
         x = _crop(start, field)
         for row, side, block in self._blocks(start.shape[-1], last):
-            upsampled, field = _scaled(field, 2), _receptive_field((rows, columns), size, side)
+            upsampled = _scaled(field, 2)
+            field = _receptive_field((rows, columns), size, side)
             window_noises = [None if maps is None else maps[(..., *upsampled)] for maps in noises[row : row + 2]]
             x = self.run(block, x, w[:, row : row + 2], window_noises, _within(field, upsampled))
         return x, _within((rows, columns), _scaled(field, size // last))

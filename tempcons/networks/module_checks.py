@@ -57,7 +57,8 @@ def checked_size(module: nn.Module, code: Tensor, other: Tensor) -> tuple[int, i
 
 def checked_gradients(module: nn.Module, code: Tensor) -> bool:
     """Check that gradients reach the code and no other module, and return whether they reach any of its weights."""
-    name, codes = type(module).__name__, code[None].clone().requires_grad_(True)
+    name = type(module).__name__
+    codes = code[None].clone().requires_grad_(True)
     # Nothing is saved for a backward pass, which would take gigabytes for a large image.
     with torch.enable_grad(), torch.autograd.graph.saved_tensors_hooks(lambda tensor: None, lambda none: none):
         reached = _graph_leaves(_render(module, codes))
@@ -93,7 +94,8 @@ class _StructurePickler(pickle.Pickler):
 
 
 def _render(module: nn.Module, codes: Tensor) -> Tensor:
-    name, shape = type(module).__name__, tuple(codes.shape)
+    name = type(module).__name__
+    shape = tuple(codes.shape)
     try:
         images = images_of(module(codes))
     except Exception as error:
@@ -108,7 +110,8 @@ def _render(module: nn.Module, codes: Tensor) -> Tensor:
 
 def _graph_leaves(result: Tensor) -> set[Tensor]:
     """Return the tensors that would get a gradient from ``result``."""
-    visited, pending = set[Any](), [result.grad_fn]
+    visited = set[Any]()
+    pending = [result.grad_fn]
     while pending:
         if (node := pending.pop()) is not None and node not in visited:
             visited.add(node)

@@ -49,7 +49,8 @@ class ModuleGenerator(ImageGenerator):
         row = len(code) if code.ndim > 2 else math.prod(code.shape[-1:])
         row = row if row <= MAX_ROW else 1
         super().__init__(MIN_SIZE, code.numel() // row, row)
-        self.module, self.code_shape = module, tuple(code.shape)
+        self.module = module
+        self.code_shape = tuple(code.shape)
         self.freeze()  # this records which weights the user has frozen
         self.unfreeze()
         # Whether phase 2 can change the images.
@@ -159,7 +160,8 @@ def _checkpointed(module: nn.Module) -> Iterator[None]:
     with ExitStack() as restore:
         restore.enter_context(set_checkpoint_early_stop(False))  # it stops by an exception, which breaks TorchScript
         for block in set(_blocks(module) or [module]):
-            forward, attributes = block.forward, vars(block)
+            forward = block.forward
+            attributes = vars(block)
             if "forward" in attributes:
                 restore.callback(attributes.update, forward=forward)
             else:

@@ -29,7 +29,9 @@ class BlockConv(nn.Module):
 
     def __init__(self, conv: nn.Conv2d) -> None:
         super().__init__()
-        self.kernel, self.stride, self.padding = conv.kernel_size[0], conv.stride[0], int(conv.padding[0])
+        self.kernel = conv.kernel_size[0]
+        self.stride = conv.stride[0]
+        self.padding = int(conv.padding[0])
         extra = -self.kernel % self.stride
         self.weight = nn.Parameter(F.pixel_unshuffle(F.pad(conv.weight, (0, extra, 0, extra)), self.stride))
         self.bias = conv.bias

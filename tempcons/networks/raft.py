@@ -43,7 +43,8 @@ class RaftFlow(nn.Module, FlowNetwork):
     def __init__(self, model: RAFT, updates: int = 12, name: str = "raft") -> None:
         super().__init__()
         self.model = model.eval().requires_grad_(False)
-        self.updates, self.name = updates, f"{name}-{updates}"
+        self.updates = updates
+        self.name = f"{name}-{updates}"
 
     def pair(self, a: Tensor, b: Tensor) -> tuple[Tensor, Tensor]:
         """Return (F_{a->b}, F_{b->a}) for images (B, 3, H, W) in [-1, 1] of any size; each is encoded once."""
@@ -62,7 +63,8 @@ class RaftFlow(nn.Module, FlowNetwork):
         volume = copy.copy(model.corr_block)  # it holds the pyramid, and other threads may use the model
         volume.corr_pyramid = correlation_pyramid(features, torch.cat(features.chunk(2)[::-1]), volume.num_levels)
         hidden, context = model.context_encoder(images).tensor_split([block.hidden_state_size], dim=1)
-        hidden, context = hidden.tanh(), context.relu()
+        hidden = hidden.tanh()
+        context = context.relu()
         cells = pixel_grid(context.shape[-2], context.shape[-1], images).expand(len(images), -1, -1, -1)
         flow = torch.zeros_like(cells)
         for _ in range(self.updates):
@@ -165,7 +167,9 @@ def lucas_kanade_step(difference: Tensor, gradient: Tensor, window: float) -> Te
     means = torch.cat([product.mean(1, keepdim=True) for product in products], 1)
     sums = gaussian_blur(torch.cat([weight, weight * means], 1), window)
     mean_x, mean_y, mean_d, xx, xy, yy, xd, yd = (sums[:, 1:] / sums[:, :1]).split(1, 1)
-    xx, xy, yy = xx - mean_x.square() + DAMPING, xy - mean_x * mean_y, yy - mean_y.square() + DAMPING
+    xx = xx - mean_x.square() + DAMPING
+    xy = xy - mean_x * mean_y
+    yy = yy - mean_y.square() + DAMPING
     xd, yd = xd - mean_x * mean_d, yd - mean_y * mean_d
     return torch.cat([xy * yd - yy * xd, xy * xd - xx * yd], 1) / (xx * yy - xy * xy)
 

@@ -45,7 +45,8 @@ class _StyledMix(torch.autograd.Function):
 
     @staticmethod
     def forward(ctx: Any, x: Tensor, weight: Tensor, style: Tensor, bias: Tensor, noise: Tensor | None) -> Tensor:
-        kernels, bias = (weight * style[:, None]).to(x.dtype), bias.to(x.dtype)
+        kernels = (weight * style[:, None]).to(x.dtype)
+        bias = bias.to(x.dtype)
         ctx.noise_shape = None if noise is None else noise.shape
         with torch.autocast(x.device.type, enabled=False):  # the backward pass expects the type of x
             images = [linear(image, kernel, bias) for image, kernel in zip(x, kernels, strict=True)]

@@ -166,7 +166,8 @@ class Generator(FaceGenerator):
         self.input = ConstantInput(first)
         self.conv1 = StyledConv(first, first, style_dim, False, conv_clamp)
         self.to_rgb1 = ToRGB(first, style_dim, False, conv_clamp)
-        self.convs, self.to_rgbs = nn.ModuleList(), nn.ModuleList()
+        self.convs = nn.ModuleList()
+        self.to_rgbs = nn.ModuleList()
         for in_channels, out_channels in pairwise(self.channels.values()):
             self.convs.append(StyledConv(in_channels, out_channels, style_dim, True, conv_clamp))
             self.convs.append(StyledConv(out_channels, out_channels, style_dim, False, conv_clamp))

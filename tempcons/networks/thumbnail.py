@@ -12,7 +12,8 @@ from tempcons.networks.generator import EqualLinear, Features
 from tempcons.networks.mobile_stylegan import MobileStyleGAN, SeparableConv, ToBands, inverse_haar
 
 SIZE, FEATURE_SIZE = 128, 32  # the sides in px of the images, and of the features that they are rendered from
-ROW, COLOUR_ROWS = 7, slice(8, 14)  # the first row after those features; the rows whose mean sets the colours
+ROW = 7  # the first row after those features
+COLOUR_ROWS = slice(8, 14)  # the rows whose mean sets the colours
 WIDTHS = (96, 64, 48)  # the channels of the three convolutions
 
 
@@ -42,7 +43,9 @@ class Thumbnails(nn.Module):
 
     def __init__(self, generator: MobileStyleGAN, head: ThumbnailHead) -> None:
         super().__init__()
-        self.generator, self.head, self.n_latent = generator, head, generator.n_latent
+        self.generator = generator
+        self.head = head
+        self.n_latent = generator.n_latent
 
     def synthesis(self, w: Tensor) -> Tensor:
         """Render images (B, 3, SIZE, SIZE) from codes (B, L, D)."""

@@ -28,7 +28,8 @@ class VideoPriorNet(nn.Module):
         super().__init__()
         widths = [width * 2**level for level in range(LEVELS)]
         self.down = nn.ModuleList([nn.Sequential(nn.Conv2d(3, width, 1), nn.LeakyReLU(SLOPE), *_conv(width, width))])
-        self.reduce, self.merge = nn.ModuleList(), nn.ModuleList()
+        self.reduce = nn.ModuleList()
+        self.merge = nn.ModuleList()
         for narrow, wide in pairwise(widths):
             self.down.append(nn.Sequential(*_conv(narrow, wide), *_conv(wide, wide)))
             self.reduce.append(nn.Conv2d(wide, narrow, 3, padding=1))

@@ -126,7 +126,8 @@ class CachedPhases(Phases):
             return {"guard": outcome}
 
         folder = self._cached("phase1", {}, make)
-        codes, frames = saved_codes(folder / "codes.safetensors"), Frames.open(folder / "frames.npy")
+        codes = saved_codes(folder / "codes.safetensors")
+        frames = Frames.open(folder / "frames.npy")
         return Rendering(codes=codes, generator=edited.generator, frames=frames, folder=folder)
 
     def tune_generator(self, codes: Tensor) -> Rendering:
@@ -139,7 +140,8 @@ class CachedPhases(Phases):
             return {"guard": outcome}
 
         folder = self._cached("phase2", {"codes": codes}, make)
-        generator, frames = saved_generator(folder / "generator.safetensors", base), Frames.open(folder / "frames.npy")
+        generator = saved_generator(folder / "generator.safetensors", base)
+        frames = Frames.open(folder / "frames.npy")
         return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)
 
     def _cached(self, phase: str, depends: dict[str, Any], make: Any) -> Path:

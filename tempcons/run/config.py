@@ -192,7 +192,8 @@ def parse(config: DictConfig, origin: Origin) -> Config:
 
 def _parse(raw: dict[str, Any], composed: dict[str, Any], origin: Origin) -> Config:
     """Build the configuration for one person."""
-    family, catalogue = build_dataclass(FamilyConfig, composed["family"], "family"), Catalogue(origin.folders)
+    family = build_dataclass(FamilyConfig, composed["family"], "family")
+    catalogue = Catalogue(origin.folders)
     edit = parse_edit(composed["edit"], family.name, catalogue)
     domain = choose_domain(raw.get("domain"), edit.domain, origin)
     raw = raw | {"domain": domain, "edit": raw["edit"] | {"recipes": edit.recipes}}

@@ -59,7 +59,8 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
     if config.dry_run:
         raise ConfigError("config", "a run on your own codes has no dry run", "try it with debug=default instead")
     path = Path(convert_value(str, config.codes, "codes")).expanduser()
-    codes, typed = read_codes(path), [override.lstrip("+~").partition("=")[0] for override in origin.overrides]
+    codes = read_codes(path)
+    typed = [override.lstrip("+~").partition("=")[0] for override in origin.overrides]
     if unused := [name for name in typed if any(f"{name}.".startswith(f"{group}.") for group in UNUSED)]:
         log.warning("a run on your own codes ignores %s", ", ".join(unused))
     _, composed = _resolved(config, origin, path.stem, is_spatial=False)
@@ -138,7 +139,8 @@ def _load_generator(family: FamilyConfig, trainer: TrainerConfig) -> nn.Module:
 
 def _in_declared_shape(codes: Tensor, generator: Any, family: str, path: Path) -> Tensor:
     """Return the codes in the shape that the generator declares, if it does; InputError if they don't fit."""
-    is_ours, given = isinstance(generator, ImageGenerator), tuple(codes.shape[1:])
+    is_ours = isinstance(generator, ImageGenerator)
+    given = tuple(codes.shape[1:])
     shape = (generator.n_latent, generator.style_dim) if is_ours else tuple(getattr(generator, "code_shape", given))
     if (fitting := in_shape(codes, shape)) is None:
         finding = f"each code in {path} has the shape {given}, but family={family} reads {shape}"

@@ -68,7 +68,8 @@ class Person:
     def select(self, indices: np.ndarray | range) -> "Person":
         """Return this person with a subset of the aligned frames."""
         kept = np.flatnonzero(np.isin(self.inverted_indices, indices))
-        inverted, latents = self.inverted.select(kept), self.latents.select(kept)
+        inverted = self.inverted.select(kept)
+        latents = self.latents.select(kept)
         return Person(self.clip, self.geometry.select(indices), inverted, latents, self.family)
 
 
@@ -170,7 +171,8 @@ def edit_person(
         TempconsError: the edit can't be applied to this face.
     """
     plan = plan_layers(edit, stitch, person.probe)
-    layers, references = list[ClipLayer](), []
+    layers = list[ClipLayer]()
+    references = []
     sources: list[LayerSource | None] = []
     for planned in plan:
         if planned.spec.retouch is not None:
@@ -193,7 +195,8 @@ def without_phases(
     edited: CompositedPerson, config: Config, background: Clip, context: Context, frame_ids: np.ndarray
 ) -> Clip:
     """Composite the ablation of an edit, with layers baked from the direct edit. Only ``frame_ids`` may be read."""
-    stitch, shown = config.stitch, range(frame_ids[0], frame_ids[-1] + 1)
+    stitch = config.stitch
+    shown = range(frame_ids[0], frame_ids[-1] + 1)
     layers = [
         layer
         if source is None

@@ -63,10 +63,13 @@ def run_pipeline(config: Config, folder: Path) -> dict[str, float]:
 
 def edit_consistently(config: Config, person: Person, layer: PlannedLayer | None, context: Context) -> PhaseResults:
     """Apply the paper's method to a layer's reference frames, or for None to all crops: direct edit, phases 1 and 2."""
-    edit, indices, recipe = config.edit, np.arange(len(person.latents.codes)), config.recipe
+    edit = config.edit
+    indices = np.arange(len(person.latents.codes))
+    recipe = config.recipe
     note = f"{edit.name}, on {len(indices)} frames"
     if layer is not None:
-        edit, indices = layer.edit, reference_indices(person, layer.spec, config)
+        edit = layer.edit
+        indices = reference_indices(person, layer.spec, config)
         recipe = choose_recipe(layer.spec, not config.renders_every_frame, config.recipe, config.mesh_recipe)
         note = f"{edit.name}, as {layer.spec.kind} layer from {len(indices)} reference frames"
     replaces_face = layer is not None and layer.spec.kind == "replacement"

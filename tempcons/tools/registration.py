@@ -94,7 +94,8 @@ class PictureTemplate:
         """Return the mismatch that ``BEST_TILES`` tiles with some contrast reach."""
         flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
         warped = cv2.warpAffine(detail, matrix[:2], self.size[::-1], flags=flags)
-        old, new = warped - np.float32(128), self.detail - np.float32(128)
+        old = warped - np.float32(128)
+        new = self.detail - np.float32(128)
         error, contrast = (
             cv2.resize(values * self.valid, (TILES, TILES), interpolation=cv2.INTER_AREA) + 2
             for values in (np.abs(old - new), 0.75 * (np.abs(old) + np.abs(new)))

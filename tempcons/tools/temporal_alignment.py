@@ -62,7 +62,8 @@ class Mismatch:
     """The cost of matching an edited frame to an original one: the similarity lost relative to its best match."""
 
     def __init__(self, edited: np.ndarray, original: np.ndarray) -> None:
-        self.edited, self.original = edited, original
+        self.edited = edited
+        self.original = original
         blocks = np.array_split(edited, -(-len(edited) // SAMPLES))
         self.best = np.concatenate([(block @ original.T).max(1) for block in blocks])
         # A position beyond the original's ends costs half as much as a random frame: more than a correct match, less
@@ -72,7 +73,8 @@ class Mismatch:
     def row(self, index: int, start: int, stop: int, max_outside_cost: float = np.inf) -> np.ndarray:
         """Return the costs of an edited frame at the positions ``start`` to ``stop``, which may exceed the original."""
         costs = np.full(stop - start, min(float(self.outside_cost[index]), max_outside_cost))
-        first, end = max(start, 0), min(stop, len(self.original))
+        first = max(start, 0)
+        end = min(stop, len(self.original))
         if first < end:
             costs[first - start : end - start] = self.best[index] - self.original[first:end] @ self.edited[index]
         return costs
@@ -179,8 +181,10 @@ def viterbi(costs: np.ndarray, steps: int, advance: Callable[..., tuple[np.ndarr
 
 def _best_offset(mismatch: Mismatch, line: np.ndarray) -> tuple[float, int]:
     """Return the lowest mean mismatch along a shifted line (T,) of positions, and that shift in frames."""
-    start, stop = -round(line[-1]), len(mismatch.original)
-    offsets, indices = np.arange(start, stop), evenly_spaced(len(line), SAMPLES)
+    start = -round(line[-1])
+    stop = len(mismatch.original)
+    offsets = np.arange(start, stop)
+    indices = evenly_spaced(len(line), SAMPLES)
     costs = np.mean([mismatch.row(t, start + round(line[t]), stop + round(line[t])) for t in indices], 0)
     best = int((costs + COST_NOISE * (offsets != 0)).argmin())
     return float(costs[best]), int(offsets[best])
@@ -189,7 +193,8 @@ def _best_offset(mismatch: Mismatch, line: np.ndarray) -> tuple[float, int]:
 def _best_path(mismatch: Mismatch, line: np.ndarray, offset: int) -> tuple[float, Alignment]:
     """Find the best path along a line (T,) with jumps (Viterbi); return its cost per frame and the alignment."""
     spare = len(mismatch.original) - 1 - round(line[-1])
-    start, stop = min(offset, 0) - MARGIN, max(offset, spare, 0) + MARGIN + 1
+    start = min(offset, 0) - MARGIN
+    stop = max(offset, spare, 0) + MARGIN + 1
     shifts = np.arange(start, stop)
     positions = np.rint(line).astype(int)
 

@@ -25,8 +25,10 @@ def picture_area(frames: np.ndarray) -> Area:
 
 def _between_bars(coverage: np.ndarray) -> slice:
     """Return the lines between two bars, given the fraction (N,) of each line that has the bars' colour."""
-    count, is_bar = len(coverage), coverage >= MIN_COVERAGE
-    first, last = int(is_bar.argmin()), int(is_bar[::-1].argmin())
+    count = len(coverage)
+    is_bar = coverage >= MIN_COVERAGE
+    first = int(is_bar.argmin())
+    last = int(is_bar[::-1].argmin())
     if not 0 < min(first, last) <= max(first, last) <= MAX_BAR_FRACTION * count or abs(first - last) > 1 + count // 50:
         return slice(0, count)
     # A subject on a plain background changes the coverage gradually. The line at a bar's edge is a blend: drop it.

@@ -90,14 +90,16 @@ class YuvBuffer:
     def __init__(self, decoded: av.VideoFrame, colour: Colour, orientation: Orientation = UPRIGHT) -> None:
         name, bits = PLANAR[decoded.format.name]
         height, width = (side - side % 2 for side in orientation.size(decoded.height, decoded.width))
-        self.shape, self.dtype = (height, width, 3), np.dtype(np.uint8 if bits == 8 else np.uint16)
+        self.shape = (height, width, 3)
+        self.dtype = np.dtype(np.uint8 if bits == 8 else np.uint16)
         self.frame = av.VideoFrame(width, height, name)
         self.planes = _planes(self.frame, self.dtype)
         for own, plane in zip(self.planes, _planes(decoded, self.dtype), strict=True):
             plane = cv2.transpose(plane) if orientation.swaps_axes else plane
             plane = cv2.flip(plane, 1) if orientation.flips_x else plane
             own[:] = (plane[::-1] if orientation.flips_y else plane)[: own.shape[0], : own.shape[1]]
-        self._white, self._to_yuv = 2**bits - 1, _rgb_to_yuv(colour, bits)
+        self._white = 2**bits - 1
+        self._to_yuv = _rgb_to_yuv(colour, bits)
         self._to_rgb = cv2.invert(np.vstack([self._to_yuv, [0, 0, 0, 1]]))[1][:3]
 
     @property
@@ -137,7 +139,8 @@ def _upsampled(plane: np.ndarray, window: Window, step: int, size: tuple[int, ..
         part = part[: (size[0] * step + 1) // 2, : (size[1] * step + 1) // 2]
         return cv2.resize(part, None, fx=2 / step, fy=2 / step)[: size[0], : size[1]]
     top, left = ((part.start + step / 2) / 2 - 0.5 for part in window)
-    matrix, flags = np.array([[step / 2, 0, left], [0, step / 2, top]]), cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
+    matrix = np.array([[step / 2, 0, left], [0, step / 2, top]])
+    flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
     return cv2.warpAffine(plane, matrix, size[::-1], flags=flags, borderMode=cv2.BORDER_REPLICATE)
 
 
@@ -158,7 +161,8 @@ def _planes(frame: av.VideoFrame, dtype: np.dtype) -> list[np.ndarray]:
 def _rgb_to_yuv(colour: Colour, bits: int) -> np.ndarray:
     """(3, 4) affine map from RGB in 0 to 255 to the coded values. Source: ITU-T H.273."""
     red, blue = LUMA_WEIGHTS[colour.space]
-    luma, unit = np.array([red, 1 - red - blue, blue]), 2 ** (bits - 8)
+    luma = np.array([red, 1 - red - blue, blue])
+    unit = 2 ** (bits - 8)
     rows = np.stack([luma, ([0, 0, 1] - luma) / (2 - 2 * blue), ([1, 0, 0] - luma) / (2 - 2 * red)])
     ranges = np.full(3, 2**bits - 1) if colour.full_range else unit * np.array([219, 224, 224])
     return np.column_stack([rows * ranges[:, None] / 255, unit * np.array([0 if colour.full_range else 16, 128, 128])])

@@ -235,7 +235,8 @@ def _read_frames(media: Media, ids: list[int], reader: str) -> Iterator[np.ndarr
 
 def _stream_from_source(source: Path, ids: list[int]) -> Frames:
     """Return frames that are decoded on demand. Reading them raises InputError once the file has changed."""
-    video, mtime_ns = probe(source, ids[-1]), source.stat().st_mtime_ns
+    video = probe(source, ids[-1])
+    mtime_ns = source.stat().st_mtime_ns
 
     def decode(position: int) -> Iterator[Any]:
         if not source.exists() or source.stat().st_mtime_ns != mtime_ns:

@@ -44,7 +44,8 @@ class Colour:
         return not self.is_hdr and self.primaries not in WIDE_GAMUT
 
 
-SD, HD = Colour(BT601, BT601, BT601), Colour(BT709, BT709, BT709)
+SD = Colour(BT601, BT601, BT601)
+HD = Colour(BT709, BT709, BT709)
 
 
 def default_colour(size: tuple[int, ...]) -> Colour:

@@ -35,7 +35,8 @@ class Part:
 
     def clip(self, start_s: float, end_s: float) -> tuple[float, float] | None:
         """Intersect a time span of the source with this part, in seconds from the part's start; None if it is empty."""
-        start_s, end_s = max(start_s, self.start_s) - self.start_s, min(end_s, self.end_s) - self.start_s
+        start_s = max(start_s, self.start_s) - self.start_s
+        end_s = min(end_s, self.end_s) - self.start_s
         return (start_s, end_s) if start_s < end_s else None
 
 
@@ -92,7 +93,8 @@ def subtitle_packets(container: OutputContainer, source: InputContainer, part: P
         span = part.clip(start_s, start_s + float((packet.duration or 0) * packet.time_base))
         with suppress(av.FFmpegError):  # skip a damaged packet
             if span and (text := _convert_subtitle(output[packet.stream.index], packet)):
-                text.stream, text.time_base = output[packet.stream.index], Fraction(1, 1000)
+                text.stream = output[packet.stream.index]
+                text.time_base = Fraction(1, 1000)
                 text.pts = text.dts = round(1000 * span[0])
                 text.duration = round(1000 * (span[1] - span[0]))
                 yield text

@@ -33,7 +33,9 @@ def mark_cuts(frames: Iterable[Frame], lookahead: int = NEIGHBOURS) -> Iterator[
     At a cut, a large fraction of the picture changes at once, and far more than in the neighbouring frames. So neither
     fast motion nor a hand-held camera counts as a cut. Slow fades are not detected, and a flash does not end a scene.
     """
-    changes, before, flash_frames = deque[float](maxlen=NEIGHBOURS + 1), None, 0
+    changes = deque[float](maxlen=NEIGHBOURS + 1)
+    before = None
+    flash_frames = 0
     for (frame, current), later in with_lookahead((frame, _frame_thumbnail(frame)) for frame in frames):
         starts_scene = False
         if before is not None:

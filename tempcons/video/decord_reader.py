@@ -29,7 +29,8 @@ def read_decord(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[np.ndarr
     """
     import decord
 
-    template, convert = next(decode_frames(video, [0])), frame_converter(video)
+    template = next(decode_frames(video, [0]))
+    convert = frame_converter(video)
     is_truncated = template.format.name in CHROMA_ROWS and not (template.height % 2 or template.width % 2)
     decord.logging.set_level(decord.logging.QUIET)
     try:

@@ -59,7 +59,9 @@ def add_change(source: np.ndarray, before: np.ndarray, after: np.ndarray) -> np.
         source: (H, W, 3) or (H, W, 4), uint8 or uint16. The result has the same shape and dtype.
         before, after: (H, W, 3) uint8, the source composited on grey, without and with the edit.
     """
-    result, box, white = source.copy(), changed_box(before, after), np.iinfo(source.dtype).max
+    result = source.copy()
+    box = changed_box(before, after)
+    white = np.iinfo(source.dtype).max
     change = (after[box].astype(np.float32) - before[box]) * (white / 255)
     if source.shape[2] == 4:  # compositing on grey scaled the change by the opacity
         opacity = source[box][..., 3:] / np.float32(white)

@@ -156,7 +156,8 @@ def save_photo(targets: Targets, photo: Clip, config: RenderConfig) -> dict[str,
     """
     frames = photo.frames.stream()
     pixels = edited = next(with_label(frames) if config.label else frames)
-    metadata, deep = read_metadata(photo.source, config.keep_location), is_deep(photo.source, config.keep_depth)
+    metadata = read_metadata(photo.source, config.keep_location)
+    deep = is_deep(photo.source, config.keep_depth)
     if deep or photo.has_alpha or config.layer:
         source = _read_still(photo.source)
         before = composite_on_grey(source)

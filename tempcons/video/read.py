@@ -133,7 +133,8 @@ def _probe_video(path: Path, last: int | None) -> VideoInfo:
             times = np.arange(len(ticks)) / float(nominal)
         # AVI numbers its frames in coding order, not display order.
         has_unique_pts = len(set(known)) == len(ticks) and container.format.name != "avi"
-        fps, orientation = mean_rate(times, nominal), display_orientation(frame)
+        fps = mean_rate(times, nominal)
+        orientation = display_orientation(frame)
         # The alpha values of raw video, as screen recorders write it, are meaningless.
         has_alpha = stream.codec.name != "rawvideo" and any(component.is_alpha for component in frame.format.components)
         pixel_aspect = stream.sample_aspect_ratio or 1  # width over height
@@ -226,7 +227,8 @@ def read_pyav(video: VideoInfo, frame_ids: Sequence[int], deep: bool = False) ->
 def decode_frames(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[av.VideoFrame]:
     """Yield the frames of :func:`read_pyav` deinterlaced, but in their coded pixel format and orientation."""
     ids = {} if video.pts is None else {pts: frame_id for frame_id, pts in enumerate(video.pts.tolist())}
-    needed, damaged = list(reversed(frame_ids)), []
+    needed = list(reversed(frame_ids))
+    damaged = []
     with closing(_decode_from(video, needed[-1])) as frames:
         try:
             for count, frame in enumerate(frames):

@@ -87,7 +87,8 @@ def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks
 
 def _is_cut_short(container: InputContainer, path: Path, end_s: float) -> bool:
     """Whether a file ends before what its header announces, or in the middle of a packet."""
-    stream, size = video_track(container), path.stat().st_size
+    stream = video_track(container)
+    size = path.stat().st_size
     if container.format.name == "mpegts":
         return all(size % packet for packet in TRANSPORT_PACKET_BYTES)
     if stream.frames:  # the file has a frame count and an index, as MP4 does

@@ -46,7 +46,8 @@ def cuts_from_signatures(patterns: np.ndarray) -> list[int]:
     similarity = (patterns[1:] * patterns[:-1]).sum(1)
     cuts = []
     for index in (np.flatnonzero(similarity < CUT_SIMILARITY) + 1).tolist():
-        before, after = patterns[max(index - 3, 0) : index], patterns[index : index + 3]
+        before = patterns[max(index - 3, 0) : index]
+        after = patterns[index : index + 3]
         if float((after @ before.T).max()) <= CUT_SIMILARITY:  # otherwise the same scene continues
             cuts.append(index)
     return cuts

@@ -31,7 +31,8 @@ Transfer = Literal["copy", "encode"]
 
 def check_sound(video: InputContainer, source: Path) -> None:
     """Warn about audio tracks that can't be written to the edited video, before any work is done."""
-    tracks, playable = [track.index for track in video.streams.audio], playable_tracks(source)
+    tracks = [track.index for track in video.streams.audio]
+    playable = playable_tracks(source)
     unplayable = [number for number, index in enumerate(tracks, start=1) if index not in playable]
     if unplayable:
         numbers = ", ".join(map(str, unplayable))

@@ -30,7 +30,8 @@ def advance_timecode(timecode: str, seconds: float, source_fps: Fraction, fps: f
     if match is None:
         raise ValueError(f"{timecode!r} is no timecode")
     hour, minute, second, frame = (int(match[group]) for group in (1, 2, 3, 5))
-    rate, new_rate = max(1, round(source_fps)), max(1, round(fps))
+    rate = max(1, round(source_fps))
+    new_rate = max(1, round(fps))
     # Drop-frame counting skips this many numbers at the start of each minute, except every tenth.
     dropped = rate // 15 if match[4] != ":" and rate % 30 == 0 else 0
     minutes = 60 * hour + minute

@@ -99,7 +99,8 @@ def check_video_tracks(container: InputContainer, path: Path) -> None:
         if not track.disposition & Disposition.attached_pic
     }
     if len(names) > 1:
-        chosen, listing = names[video_track(container).index], ", ".join(names.values())
+        chosen = names[video_track(container).index]
+        listing = ", ".join(names.values())
         log.warning("clip: %s has %d video tracks: %s; %s is edited", path.name, len(names), listing, chosen)
         log.warning("clip: to extract another one: ffmpeg -i %s -map 0:v:NUMBER -map 0:a? new.mkv", path.name)
 

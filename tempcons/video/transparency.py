@@ -15,7 +15,8 @@ def composite_on_grey(picture: np.ndarray) -> np.ndarray:
     """Composite a uint8 or uint16 image (H, W, 3 or 4) on grey, giving (H, W, 3) RGB."""
     if picture.shape[2] == 3:
         return picture
-    result, white = picture[..., :3].copy(), np.iinfo(picture.dtype).max
+    result = picture[..., :3].copy()
+    white = np.iinfo(picture.dtype).max
     for top in range(0, len(picture), CHUNK_ROWS):
         rows = picture[top : top + CHUNK_ROWS]
         opacity = rows[..., 3:] / np.float32(white)
@@ -26,7 +27,8 @@ def composite_on_grey(picture: np.ndarray) -> np.ndarray:
 def remove_grey(composited: np.ndarray, alpha: np.ndarray) -> np.ndarray:
     """Undo :func:`composite_on_grey`: return (H, W, 4) from (H, W, 3) uint8 or uint16 and an alpha (H, W) uint8."""
     white = np.iinfo(composited.dtype).max
-    grey, opacity = np.float32(GREY * white / 255), alpha[..., None] / np.float32(255)
+    grey = np.float32(GREY * white / 255)
+    opacity = alpha[..., None] / np.float32(255)
     colours = grey + (composited - grey) / np.maximum(opacity, 1 / 255)
     return np.rint(np.dstack([colours.clip(0, white), white * opacity])).astype(composited.dtype)
 
@@ -39,7 +41,8 @@ def is_transparent(picture: np.ndarray) -> bool:
 def changed_box(before: np.ndarray, after: np.ndarray, margin: int = 0) -> tuple[slice, slice]:
     """Return the bounding box of the difference of two (H, W, 3) uint8 frames; the first pixel if they are equal."""
     left, top, width, height = cv2.boundingRect(cv2.absdiff(before, after).reshape(len(before), -1))
-    first, last = left // 3, (left + max(width, 1) - 1) // 3
+    first = left // 3
+    last = (left + max(width, 1) - 1) // 3
     return slice(max(top - margin, 0), top + max(height, 1) + margin), slice(max(first - margin, 0), last + 1 + margin)
 
 

@@ -37,7 +37,8 @@ def settings_like(source: Path, fps: float, timestamps_s: np.ndarray, keep_locat
     variable_times = None if video.constant_rate else timestamps_s
     if video.is_animation:
         return VideoSettings(fps, variable_times, colour=colour)
-    start, end = float(timestamps_s[0]), float(timestamps_s[-1])
+    start = float(timestamps_s[0])
+    end = float(timestamps_s[-1])
     first, last = (float(video.timestamps_s[index]) for index in (0, -1))
     # Keep audio that starts before the first frame.
     begin = 0.0 if start <= first and video.has_audio else start

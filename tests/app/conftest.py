@@ -27,7 +27,8 @@ def address(tmp_path_factory, output_root) -> Iterator[str]:
     """The address of a server whose runs are short. It must leave only results behind."""
     pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
     demo_clip()
-    folder, temporary = tmp_path_factory.mktemp("app"), tmp_path_factory.mktemp("temporary")
+    folder = tmp_path_factory.mktemp("app")
+    temporary = tmp_path_factory.mktemp("temporary")
     server_script = ROOT / "tests" / "helpers" / "page_server.py"
     command = [sys.executable, server_script, "--port=0", f"output.root={output_root}", *QUICK]
     environment = {

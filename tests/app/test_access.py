@@ -25,7 +25,8 @@ on_linux = pytest.mark.skipif(not peers.SOCKET_TABLES[0].exists(), reason="needs
 
 def serve(application: web.Application) -> Iterator[int]:
     """Serve an application from another thread, and yield its port."""
-    loop, server = asyncio.new_event_loop(), TestServer(application)
+    loop = asyncio.new_event_loop()
+    server = TestServer(application)
     (thread := Thread(target=loop.run_forever)).start()
     asyncio.run_coroutine_threadsafe(server.start_server(), loop).result()
     yield server.port
@@ -78,7 +79,8 @@ def test_another_user_is_refused_on_every_route(port, monkeypatch):
     if not is_root:  # only root can give a socket to another user, so the server takes that part
         monkeypatch.setattr(os, "geteuid", lambda: NOBODY)
     for request in ("GET /", "GET /outputs/app/a/full.mp4", "GET /camera/watch", "POST /clips/a/run", "GET /?token="):
-        client, (method, path) = socket.create_connection(("127.0.0.1", port)), request.split()
+        client = socket.create_connection(("127.0.0.1", port))
+        method, path = request.split()
         if is_root:
             os.fchown(client.fileno(), NOBODY, NOBODY)
         assert ask(port, path, method=method, client=client).status == 403, request
@@ -101,11 +103,13 @@ def test_the_token_admits_where_the_system_names_no_owner(port, token_file, monk
     assert [ask(port, path).status for path in ("/", "/?token=wrong", "/?token=%C3%A4")] == [403] * 3
     token = token_file.read_text(encoding="ascii")
     cookie = ask(port, f"/clean?token={token}").headers["Set-Cookie"].partition(";")[0]
-    assert token not in cookie and ask(port, "/tiles", {"Cookie": cookie}).status == 200
+    assert token not in cookie
+    assert ask(port, "/tiles", {"Cookie": cookie}).status == 200
     assert ask(port, "/tiles", {"Authorization": f"Bearer {token}"}).status == 200
     assert access.Access().token == token
     token_file.chmod(0o644)
-    assert access.Access().token != token and not token_file.stat().st_mode & 0o077
+    assert access.Access().token != token
+    assert not token_file.stat().st_mode & 0o077
 
 
 def test_fetch_metadata_of_other_sites_is_refused_and_a_tunnel_is_not(port):

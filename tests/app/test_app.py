@@ -22,7 +22,9 @@ pytestmark = pytest.mark.slow
 def test_every_edit_without_further_settings_has_a_slider():
     by_name = {slider.plus: slider for slider in sliders("mobile")}
     assert by_name.keys() >= {"smile", "beard", "eyeglasses", "sunglasses", "angry", "surprised", "nada_sketch"}
-    assert by_name["older"].minus == "younger" and by_name["older"].low < 0 and "younger" not in by_name
+    assert by_name["older"].minus == "younger"
+    assert by_name["older"].low < 0
+    assert "younger" not in by_name
     assert {name for name, slider in by_name.items() if slider.is_style} >= {"nada_pixar", "nada_sketch"}
     assert by_name["eyeglasses"].low == by_name["beard"].low == 0, "nobody takes off what isn't there"
 
@@ -104,7 +106,8 @@ def test_only_results_are_listed_and_deleted(tmp_path):
     (tmp_path / "video.mp4").touch()
     result = results.add(results.new_folder(), tmp_path / "video.mp4", [], "me (beard)", "")
     (results.root / "notes").mkdir()
-    assert results.newest_first() == [result] and result.name == "me (beard).mp4"
+    assert results.newest_first() == [result]
+    assert result.name == "me (beard).mp4"
     assert [results.delete(name) for name in ("notes", "..", result.id, result.id)] == [False, False, True, False]
     assert [path.name for path in results.root.iterdir()] == ["notes"]
 

@@ -22,8 +22,10 @@ TOTAL = 3
 
 
 def test_a_frame_is_edited_only_with_a_face_and_within_the_span(tmp_path):
-    family, (frames, points) = tiny_family(), face_frames(TOTAL)
-    ids, codes = np.arange(TOTAL) + 40, tiny_codes(family.generator, TOTAL)
+    family = tiny_family()
+    frames, points = face_frames(TOTAL)
+    ids = np.arange(TOTAL) + 40
+    codes = tiny_codes(family.generator, TOTAL)
     quads = np.stack([quad_from_landmarks(face) for face in points])
     rendered = Frames(to_frames(family.generator.synthesis(codes[1:])))
     clip = Clip(Frames(frames), ids, ids / 25, 25.0, tmp_path, "pyav", "clip")

@@ -46,21 +46,24 @@ def test_a_job_is_stopped_as_windows_does_it(tmp_path, popen, monkeypatch):
     assert popen.call_args.kwargs["creationflags"] == 512  # else the server would be stopped too
     popen.return_value.send_signal.assert_called_once_with(1)
     popen.return_value.poll.return_value = 0xC000013A
-    assert job.was_stopped and job.error is None
+    assert job.was_stopped
+    assert job.error is None
 
 
 def test_a_job_that_is_stopped_while_it_starts_has_not_failed(tmp_path, popen):
     job = start(tmp_path, "invert")
     job.stop()
     popen.return_value.poll.return_value = popen.return_value.returncode = 1
-    assert job.was_stopped and job.error is None
+    assert job.was_stopped
+    assert job.error is None
 
 
 @pytest.mark.slow
 def test_an_error_reaches_the_server_with_its_type(tmp_path):
     job = start(tmp_path, "run", str(tmp_path), "no_such_setting=1")
     job.process.wait()
-    assert type(job.error) is errors.ConfigError and "no_such_setting" in job.error.what
+    assert type(job.error) is errors.ConfigError
+    assert "no_such_setting" in job.error.what
 
 
 @pytest.mark.parametrize(

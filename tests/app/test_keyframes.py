@@ -41,12 +41,14 @@ def test_the_saved_video_has_the_edit_of_the_clothes(tmp_path):
     [video], [filter_] = ((tmp_path / "app").rglob(pattern) for pattern in ("*.mp4", "*.safetensors"))
     assert read_all(video)[2, 335, 190].tolist() == pytest.approx([20, 220, 20], abs=15)
     assert not load_filter(filter_).layers[0].sprites
-    assert not list(tmp_path.rglob("*.pickle")) and list(tmp_path.rglob("filter_1/filter.safetensors"))
+    assert not list(tmp_path.rglob("*.pickle"))
+    assert list(tmp_path.rglob("filter_1/filter.safetensors"))
 
 
 def test_the_saved_video_is_restyled_as_a_whole(tmp_path):
     clip = encode(tmp_path / "a.mp4", read_all(demo_clip())[:3])
-    negatives, server = 255 - read_all(clip), Server([f"output.root={tmp_path}"], tmp_path / "temporary")
+    negatives = 255 - read_all(clip)
+    server = Server([f"output.root={tmp_path}"], tmp_path / "temporary")
     picture = cv2.circle(negatives[1].copy(), (60, 60), 16, (20, 220, 20), cv2.FILLED)  # which no analogy would learn
     try:
         asyncio.run(paint_and_save(server, clip, cv2.imencode(".png", picture[..., ::-1])[1].tobytes()))

@@ -20,7 +20,8 @@ def app(browser) -> AppPage:
     """The running camera, with blue lipstick."""
     browser.click("#use-camera")
     browser.wait_for("window.drawn.length > 2")
-    assert browser.canvas().shape == (480, 640, 3) and blue_pixels(browser.canvas()) < 20
+    assert browser.canvas().shape == (480, 640, 3)
+    assert blue_pixels(browser.canvas()) < 20
     browser.type_edit("blue lipstick")
     browser.wait_for(f"window.drawn.at(-1).person === '{BLUE}:1'")
     return browser
@@ -32,7 +33,8 @@ def test_the_live_picture_has_the_filter(app):
 
 def test_tiles_show_the_face_and_offer_only_filters(app):
     app.wait_for("document.querySelectorAll('.tile.loaded').length >= 5")
-    assert app.page.locator("[data-edit=older]").is_visible() and app.page.locator("[data-edit=younger]").is_hidden()
+    assert app.page.locator("[data-edit=older]").is_visible()
+    assert app.page.locator("[data-edit=younger]").is_hidden()
     app.type_edit("younger")
     app.message("needs a video or a photo").wait_for()
     assert app.chosen == [BLUE]
@@ -59,15 +61,18 @@ def test_a_recording_is_saved_with_its_filter_and_sound(app, tmp_path, output_ro
     app.wait_for("window.drawn.length > 20")
     for width in (320, 390, 900, LOW_WINDOW["width"]):
         app.page.set_viewport_size(LOW_WINDOW | {"width": width})
-        assert app.is_in_window("#record") and app.is_in_window("#undo")
+        assert app.is_in_window("#record")
+        assert app.is_in_window("#undo")
     preview = app.canvas()
     app.click("#record")
     video = app.result(tmp_path)
     shown, saved = (np.percentile(image, [10, 50, 95], (0, 1)) for image in (preview, read_all(video)[-1]))
     assert saved == pytest.approx(shown, abs=5)
-    assert video.suffix == ".mp4" and blue_pixels(read_all(video)[-1]) > 200
+    assert video.suffix == ".mp4"
+    assert blue_pixels(read_all(video)[-1]) > 200
     with av.open(str(video)) as container:
-        assert container.streams.audio and "Edited" in container.metadata["comment"]
+        assert container.streams.audio
+        assert "Edited" in container.metadata["comment"]
     assert (output_root / app.page.get_attribute("#save", "href").removeprefix("/outputs/")).is_file()
     app.page.keyboard.press("Escape")
 

@@ -53,7 +53,8 @@ def test_keyframe_buttons_tiles_and_three_edits_show_at_once(app, width, height,
       const inner = badge.getBoundingClientRect(), outer = badge.parentElement.getBoundingClientRect();
       return inner.left < outer.left || inner.right > outer.right || badge.scrollWidth > badge.clientWidth;
     }).map((badge) => badge.textContent)"""
-    assert app.page.text_content("[data-edit=surprised] small") == "needs a run" and app.evaluate(overflowing) == []
+    assert app.page.text_content("[data-edit=surprised] small") == "needs a run"
+    assert app.evaluate(overflowing) == []
     app.page.set_viewport_size(LOW_WINDOW)
 
 
@@ -72,7 +73,8 @@ def test_space_plays_the_edit_in_a_loop_even_on_a_tile(app):
     app.evaluate("window.drawn = []")
     app.wait_for(f"((frames) => frames.length > 8 && frames.some((frame, i) => frame < frames[i - 1]))({frames})")
     app.page.keyboard.press("Space")
-    assert app.page.get_by_role("button", name="Play").is_visible() and app.chosen == ["sunglasses"]
+    assert app.page.get_by_role("button", name="Play").is_visible()
+    assert app.chosen == ["sunglasses"]
 
 
 def test_alike_tiles_replace_each_other_and_glasses_have_no_slider(app):
@@ -89,7 +91,8 @@ def test_alike_tiles_replace_each_other_and_glasses_have_no_slider(app):
 
 def test_slow_tiles_show_their_time(app):
     marks = [app.page.text_content(f"[data-edit={name}] small") for name in ("beard", "angry", "nada_sketch")]
-    assert marks[:2] == ["", "< 1 min"] and re.fullmatch(r"~ \d+ min", marks[2])
+    assert marks[:2] == ["", "< 1 min"]
+    assert re.fullmatch(r"~ \d+ min", marks[2])
 
 
 def test_an_outdated_picture_says_so(app):
@@ -111,7 +114,8 @@ def test_the_tiles_are_one_stop_of_the_tab_key(app):
     app.page.focus("#put-canvas")
     for key in ("Tab", "Home", "ArrowRight", "Enter", "ArrowDown", "Enter"):
         app.page.keyboard.press(key)
-    assert app.chosen == ["goatee", "sunglasses"] and app.page.input_value("#time") == frame
+    assert app.chosen == ["goatee", "sunglasses"]
+    assert app.page.input_value("#time") == frame
     stops = [app.page.keyboard.press("Tab") or app.evaluate("document.activeElement.id") for _ in range(8)]
     assert (stops[0], stops[-1]) == ("save-filter", "go")
 
@@ -126,7 +130,8 @@ def test_undo_and_redo_restore_the_chosen_tiles(app):
     app.click("#redo")
     assert app.chosen == ["glasses", "goatee"]
     app.page.keyboard.press("Control+Shift+z")
-    assert app.chosen == [] and app.page.locator("#redo").is_disabled()
+    assert app.chosen == []
+    assert app.page.locator("#redo").is_disabled()
 
 
 def test_typed_names_choose_their_tiles(app):
@@ -157,7 +162,8 @@ def test_a_sentence_chooses_its_tiles_and_the_page_names_what_it_ignored(app):
     app.message("'beerd' is taken for 'beard'. ignored: 'photorealistic', '8k'").wait_for()
     app.type_edit("anime style")
     app.message("restyle one keyframe").wait_for()
-    assert app.chosen == chosen and app.message("download").count() == 0
+    assert app.chosen == chosen
+    assert app.message("download").count() == 0
 
 
 def test_the_text_model_is_announced_and_no_text_is_lost_meanwhile(app):
@@ -176,7 +182,8 @@ def test_the_text_model_is_announced_and_no_text_is_lost_meanwhile(app):
     app.page.route("**/words?*", answer)
     app.type_edit("a little beard")
     app.message("a download of 0.4 GB").wait_for()
-    assert downloads == [] and app.message("raw prompt").count() == 1
+    assert downloads == []
+    assert app.message("raw prompt").count() == 1
     app.page.locator(".message .primary").click()
     app.message("Downloading").wait_for()
     with app.page.expect_response("**/words?*bookish*"):
@@ -186,7 +193,8 @@ def test_the_text_model_is_announced_and_no_text_is_lost_meanwhile(app):
     downloads[0].fulfill(json={"tiles": [tiles["goatee"]], "shown": True})
     app.page.locator("[data-edit=glasses][aria-pressed=true]").wait_for()
     app.page.unroute("**/words?*")
-    assert app.chosen == ["glasses", "goatee"] and app.page.input_value("#text") == "still typing"
+    assert app.chosen == ["glasses", "goatee"]
+    assert app.page.input_value("#text") == "still typing"
 
 
 def test_a_wrong_file_gives_a_message_that_can_be_closed_and_the_clip_stays(app, tmp_path):
@@ -236,9 +244,11 @@ def test_save_now_writes_the_trimmed_video_which_can_be_deleted(app, tmp_path, o
     app.page.fill("#fade", "0")
     app.click("#go")
     video = app.result(tmp_path)
-    assert video.name == "demo-clip (sunglasses, red lipstick).mp4" and app.is_in_window("#save")
+    assert video.name == "demo-clip (sunglasses, red lipstick).mp4"
+    assert app.is_in_window("#save")
     differences = [changed(*pair) for pair in zip(read_all(video), read_all(demo_clip())[30:42], strict=True)]
-    assert max(differences[:6]) < 50 and min(differences[6:]) > 1000
+    assert max(differences[:6]) < 50
+    assert min(differences[6:]) > 1000
     folder = output_root / "app" / app.page.get_attribute("#save", "href").split("/")[-2]
     assert {path.name for path in folder.iterdir()} == {"full.mp4", "filter_1.safetensors", "result.json"}
     assert json.loads((folder / "result.json").read_text(encoding="utf-8"))["command"].startswith("tempcons apply")
@@ -287,7 +297,8 @@ def test_keyframes_beyond_the_face_are_marked_and_extended(app, tmp_path):
     assert is_green(cv2.imread(str(path))), "the next frame has the edit so far"
     app.drop(path)
     app.page.locator("#marks .keyframe").nth(1).wait_for()
-    assert len(app.chosen) == 1 and app.page.get_by_role("button", name="Paint", exact=True).count() == 1
+    assert len(app.chosen) == 1
+    assert app.page.get_by_role("button", name="Paint", exact=True).count() == 1
     first.click()
     assert is_green(app.picture("own:", 10))
     app.page.get_by_role("button", name="Remove it").click()
@@ -308,7 +319,8 @@ def test_edits_are_saved_as_a_filter_and_loaded_again(app, tmp_path):
     app.slide("[aria-label='Goatee'][type=range]", 0.5)
     expected = app.picture("goatee:0.5")
     path = app.download("#save-filter", tmp_path)
-    assert path.name == "round glasses, goatee.safetensors" and len(load_filter(path).layers) == 2
+    assert path.name == "round glasses, goatee.safetensors"
+    assert len(load_filter(path).layers) == 2
     app.click("#reset")
     app.upload("#filter-file", path)
     assert changed(expected, app.picture("own:"), 25) < 20

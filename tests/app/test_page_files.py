@@ -35,17 +35,20 @@ def test_a_photo_inherits_nothing_and_is_never_called_a_video(browser, frames, t
     browser.wait_for("document.querySelector('.tile.loaded')")
     Image.fromarray(frames[0]).save(tmp_path / "me.jpg")
     browser.open_file(tmp_path / "me.jpg")
-    assert browser.chosen == [] and browser.page.locator("#undo").is_disabled()
+    assert browser.chosen == []
+    assert browser.page.locator("#undo").is_disabled()
     stale = f"[...document.querySelectorAll('.tile.loaded')].filter(e => !e.dataset.url.includes('{browser.clip_id}'))"
     assert browser.evaluate(f"{stale}.length") == 0
-    assert browser.page.locator("#time").is_hidden() and browser.page.locator("#play").is_hidden()
+    assert browser.page.locator("#time").is_hidden()
+    assert browser.page.locator("#play").is_hidden()
     browser.toggle("sunglasses")
     browser.click("#go")
     browser.wait_for("document.querySelector('#progress').checkVisibility()")
     assert browser.page.locator("progress").count() == 1
     assert "video" not in browser.page.inner_text("#editor")
     photo = browser.result(tmp_path)
-    assert photo.name == "me (sunglasses).jpg" and changed(np.array(Image.open(photo)), frames[0]) > 1000
+    assert photo.name == "me (sunglasses).jpg"
+    assert changed(np.array(Image.open(photo)), frames[0]) > 1000
     browser.page.keyboard.press("Escape")
     browser.page.locator("#go:focus").wait_for()
     browser.click("#show-results")
@@ -104,7 +107,8 @@ def test_each_of_two_people_gets_their_own_edit(browser, frames, tmp_path):
     browser.page.keyboard.press("Escape")
     browser.page.get_by_role("button", name="Everybody").press("Enter")
     browser.page.get_by_role("button", name="Everybody", pressed=True).wait_for()
-    assert browser.edits == [["lipstick"], ["sunglasses"]] and browser.page.locator("[aria-pressed=mixed]").count() == 2
+    assert browser.edits == [["lipstick"], ["sunglasses"]]
+    assert browser.page.locator("[aria-pressed=mixed]").count() == 2
     browser.toggle("lipstick")
     browser.wait_for("window.drawn.at(-1).url.match(/lipstick/g)?.length === 2")
     assert browser.edits == [["lipstick"], ["sunglasses", "lipstick"]]
@@ -131,7 +135,8 @@ def test_warnings_show_at_the_tile_and_a_10_bit_result_plays(browser, frames, tm
     assert browser.page.locator(".tile.warns").count() == 1
     browser.click("#go")
     saved = probe(browser.result(tmp_path))
-    assert (saved.codec, saved.depth) == ("hevc", 10) and "has no colour" in browser.page.inner_text("#result-notes")
+    assert (saved.codec, saved.depth) == ("hevc", 10)
+    assert "has no colour" in browser.page.inner_text("#result-notes")
     browser.wait_for("document.querySelector('#after').getVideoPlaybackQuality().totalVideoFrames > 2")
     browser.page.keyboard.press("Escape")
     browser.toggle("lipstick")

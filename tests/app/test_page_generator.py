@@ -76,7 +76,8 @@ def test_at_most_three_changes_of_the_face_pile_up(app):
     app.toggle("surprised", "smile", "younger", "older", "goatee", "glasses")
     assert app.chosen == ["glasses", "goatee", "older", "smile"]
     app.toggle("feminine")
-    assert app.chosen == ["feminine", "glasses", "goatee", "older"] and app.message("Smile was turned off").count()
+    assert app.chosen == ["feminine", "glasses", "goatee", "older"]
+    assert app.message("Smile was turned off").count()
     app.click("#reset")
     app.picture()
     app.page.unroute("**/frame?*")
@@ -100,7 +101,8 @@ def test_best_quality_runs_the_pipeline_adds_the_filters_and_keeps_no_unedited_f
 def test_a_style_file_becomes_a_tile_that_a_run_saves(app, tmp_path, source, output_root):
     app.page.keyboard.press("Escape")
     app.click("#reset")
-    plain, style = app.picture(), tmp_path / "my ink.safetensors"
+    plain = app.picture()
+    style = tmp_path / "my ink.safetensors"
     save_file({"a": np.zeros(1)}, style, {"kind": "generator_difference"})
     app.upload("#filter-file", style)
     app.message("my ink.safetensors has a damaged header").get_by_role("button").click()
@@ -112,12 +114,12 @@ def test_a_style_file_becomes_a_tile_that_a_run_saves(app, tmp_path, source, out
     assert changed(plain, app.picture(name)) > 10_000
     app.click("#go")
     video = app.result(tmp_path)
-    assert video.name == "talk (my ink).mp4" and np.ptp(read_all(video), axis=-1).mean() < 12, "a sketch has no colour"
+    assert video.name == "talk (my ink).mp4", "a sketch has no colour"
+    assert np.ptp(read_all(video), axis=-1).mean() < 12, "a sketch has no colour"
     command = shlex.split(app.page.text_content("#command"))
     [part] = compose(*command[1:]).edit.parts
-    assert (
-        Path(part.editor.file).is_relative_to(output_root) and Path(part.editor.file).read_bytes() == style.read_bytes()
-    )
+    assert Path(part.editor.file).is_relative_to(output_root)
+    assert Path(part.editor.file).read_bytes() == style.read_bytes()
     app.page.keyboard.press("Escape")
     app.open_file(source)
     assert app.page.text_content(f"[data-edit={name}] small") == "needs a run"

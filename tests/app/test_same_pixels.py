@@ -26,7 +26,8 @@ LOSSLESS = "render.lossless=true"
 
 
 async def preview_and_export(clip, edits, folder):
-    server, person = Server([f"output.root={folder}", LOSSLESS], folder / "temporary"), {"person": edits}
+    server = Server([f"output.root={folder}", LOSSLESS], folder / "temporary")
+    person = {"person": edits}
     try:
         async with TestClient(TestServer(server.application())) as client:
             opened = await client.post("/clips", params={"name": clip.name}, data=clip.read_bytes())

@@ -76,7 +76,8 @@ def test_a_prompt_asks_before_it_downloads_the_text_model(tmp_path, monkeypatch)
 
     async def conversation(client: TestClient) -> None:
         answer = await (await client.post("/words?text=curly hair&ask")).json()
-        assert answer.keys() == {"download_mb", "notes"} and answer["download_mb"] == 441
+        assert answer.keys() == {"download_mb", "notes"}
+        assert answer["download_mb"] == 441
         assert "raw prompt, which may not work" in answer["notes"][0]
         assert (await (await client.post("/words?text=glasses")).json())["shown"]
         assert (await client.post("/words?text=curly hair")).status == 422
@@ -85,7 +86,8 @@ def test_a_prompt_asks_before_it_downloads_the_text_model(tmp_path, monkeypatch)
 
 
 def test_people_are_chosen_before_a_run_starts_with_the_given_settings(tmp_path, frames, monkeypatch):
-    video, tasks = encode(tmp_path / "two.mp4", np.concatenate([frames, frames[:, :, ::-1]], axis=2)), []
+    video = encode(tmp_path / "two.mp4", np.concatenate([frames, frames[:, :, ::-1]], axis=2))
+    tasks = []
 
     def start_job(workspace, task, *_):
         tasks.append(task)
@@ -95,13 +97,15 @@ def test_people_are_chosen_before_a_run_starts_with_the_given_settings(tmp_path,
 
     async def conversation(client: TestClient) -> None:
         two = await drop(client, video)
-        assert two["asks"] and len(two["faces"]) == 2
+        assert two["asks"]
+        assert len(two["faces"]) == 2
         refused = await client.post(f"/clips/{two['clip']}/run", json={"settings": []})
         assert (refused.status, "face" in await refused.text()) == (422, True)
         for count, face in enumerate(two["faces"], 1):
             await client.post(f"/clips/{two['clip']}/face", params={"place": face["place"]})
             now = await state(client, two["clip"])
-            assert not now["asks"] and sum(face["chosen"] for face in now["faces"]) == count
+            assert not now["asks"]
+            assert sum(face["chosen"] for face in now["faces"]) == count
         for code in (
             "+callbacks.a._target_=os.getpid",
             "+losses=${oc.create:a}",
@@ -112,7 +116,8 @@ def test_people_are_chosen_before_a_run_starts_with_the_given_settings(tmp_path,
             assert (refused.status, "could name code" in await refused.text(), tasks) == (422, True, [])
         await client.post(f"/clips/{two['clip']}/run", json={"settings": ["people=[smile@160x90]"]})
         assert (await state(client, two["clip"]))["run"]["error"] == "no run"
-        assert tasks[0][0] == "run" and "people=[smile@160x90]" in tasks[0]
+        assert tasks[0][0] == "run"
+        assert "people=[smile@160x90]" in tasks[0]
 
     converse(tmp_path, conversation)
 

@@ -26,7 +26,8 @@ def test_a_whole_pixel_shift_moves_the_image():
     warped, valid = warp(image, constant_flow(3, -2))
     torch.testing.assert_close(warped[..., 2:, :-3], image[..., :-2, 3:])
     assert warped[..., :2, :].abs().max() < 1e-5
-    assert valid[0, 0, 2:, :-3].all() and valid.sum() == 70
+    assert valid[0, 0, 2:, :-3].all()
+    assert valid.sum() == 70
 
 
 def test_half_a_pixel_is_the_mean_of_two():
@@ -42,7 +43,8 @@ def test_the_border_may_be_repeated():
 
 
 def test_warp_agrees_with_grid_sample():
-    image, flow = torch.randn(2, 3, 11, 14), 4 * torch.randn(2, 2, 11, 14)
+    image = torch.randn(2, 3, 11, 14)
+    flow = 4 * torch.randn(2, 2, 11, 14)
     y, x = torch.meshgrid(torch.arange(11.0), torch.arange(14.0), indexing="ij")
     grid = torch.stack([(x + flow[:, 0]) * 2 / 13 - 1, (y + flow[:, 1]) * 2 / 10 - 1], -1)
     expected = torch.nn.functional.grid_sample(image, grid, align_corners=True)
@@ -65,7 +67,8 @@ def test_mismatched_shapes_are_rejected():
 
 
 def test_round_trip_error():
-    forward, backward = constant_flow(1, 0, (1, 4)), constant_flow(-1, 0.5, (1, 4))
+    forward = constant_flow(1, 0, (1, 4))
+    backward = constant_flow(-1, 0.5, (1, 4))
     # The last pixel leaves the image, where the backward flow counts as zero: |(1, 0)| = 1.
     assert round_trip_error(forward, backward).flatten().tolist() == pytest.approx([0.5, 0.5, 0.5, 1])
     still = torch.zeros(1, 2, 4, 4, requires_grad=True)
@@ -74,12 +77,14 @@ def test_round_trip_error():
 
 
 def test_visibility():
-    forward, backward = constant_flow(3, 0), constant_flow(-3, 0)
+    forward = constant_flow(3, 0)
+    backward = constant_flow(-3, 0)
     expected = torch.ones(1, 1, 9, 13)
     expected[..., -3:] = 0
     assert torch.equal(visible_xu(forward, backward), expected)
     assert visible_lai(forward, backward).all()
-    assert not visible_xu(forward, forward).any() and not visible_lai(forward, forward).any()
+    assert not visible_xu(forward, forward).any()
+    assert not visible_lai(forward, forward).any()
 
 
 def test_motion_boundary_marks_the_step():
@@ -94,7 +99,8 @@ def test_the_flow_of_a_diverged_fit_does_not_crash_the_backward_pass(padding):
     flow = torch.full((2, 2, 64, 64), torch.nan, requires_grad=True)
     warped, valid = warp(image, flow, padding)
     warped.sum().backward()
-    assert not valid.any() and gradient(image).shape == image.shape
+    assert not valid.any()
+    assert gradient(image).shape == image.shape
 
 
 def test_downscaling_gives_the_size_that_was_asked_for():

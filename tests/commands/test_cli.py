@@ -86,7 +86,9 @@ def test_errors_that_a_user_can_mend_are_one_line(capsys, error, code, shown):
     with pytest.raises(SystemExit) as stop, report_errors():
         raise error
     message = capsys.readouterr().err
-    assert stop.value.code == code and shown in message and message.count("\n") == 1
+    assert stop.value.code == code
+    assert shown in message
+    assert message.count("\n") == 1
 
 
 @pytest.mark.parametrize("error", [OSError(errno.EIO, "bad"), ValueError("a fault of the program")])

@@ -33,7 +33,9 @@ def test_all_stages_run_and_leave_no_files(small_settings, tmp_path, capsys):
     assert ended.code == 0, ended.out + ended.err
     stages = [line.split()[1] for line in ended.out.splitlines() if line.startswith("  ok ")]
     assert {"clip", "align", "invert", "geometry", "edit", "phase1", "phase2", "stitch", "metrics"} <= set(stages)
-    assert "torch " in ended.out and "GPU" in ended.out and "all stages work" in ended.out
+    assert "torch " in ended.out
+    assert "GPU" in ended.out
+    assert "all stages work" in ended.out
     assert not list(tmp_path.iterdir())
 
 
@@ -43,9 +45,12 @@ def test_a_failure_names_its_stage_with_the_traceback(small_settings, tmp_path, 
 
     monkeypatch.setattr(GeneratorTunePhase, "training_step", fail)
     ended = train(["doctor", *small_settings], capsys, tmp_path)
-    assert ended.code == 1 and "bug report" in ended.errors[0]
-    assert "  ok     phase1" in ended.out and "  FAILED phase2" in ended.out
-    assert "RuntimeError: no kernel image" in ended.out and "all stages work" not in ended.out
+    assert ended.code == 1
+    assert "bug report" in ended.errors[0]
+    assert "  ok     phase1" in ended.out
+    assert "  FAILED phase2" in ended.out
+    assert "RuntimeError: no kernel image" in ended.out
+    assert "all stages work" not in ended.out
 
 
 @pytest.mark.parametrize("settings", [[], ["family=ffhq", "stitch=tuned"], ["edit=nada_text"]])
@@ -53,7 +58,8 @@ def test_each_fit_gets_one_step(settings):
     config = parsed(*settings, *one_step(parsed(*settings).composed))
     fits = config.recipe.phase1, config.recipe.phase2, config.stitch.tuning, vars(config.edit.editor).get("training")
     fits += tuple(vars(config.inversion).get(name) for name in ("codes", "noise", "pivotal"))
-    assert {fit.steps for fit in fits if fit is not None} == {1} and config.recipe.phase2.epochs == 1
+    assert {fit.steps for fit in fits if fit is not None} == {1}
+    assert config.recipe.phase2.epochs == 1
 
 
 def test_the_command_names_each_gpu(capsys, monkeypatch):
@@ -63,4 +69,5 @@ def test_the_command_names_each_gpu(capsys, monkeypatch):
     monkeypatch.setattr(sys, "argv", ["tempcons", "doctor", "trainer=24gb"])
     runpy.run_module("tempcons", run_name="__main__")
     out = capsys.readouterr().out
-    assert "GPU 0: NVIDIA GeForce RTX 4090, sm_89, 24 GB; CUDA 13.0" in out and "stages: GPU, 32-true" in out
+    assert "GPU 0: NVIDIA GeForce RTX 4090, sm_89, 24 GB; CUDA 13.0" in out
+    assert "stages: GPU, 32-true" in out

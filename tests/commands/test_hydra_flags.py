@@ -66,14 +66,16 @@ def run(tmp_path, capsys, monkeypatch):
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_flag_works(run, command):
     ended = run(command)
-    assert ended.code == 0 and COMMANDS[command] in ended.out, ended.err
+    assert ended.code == 0, ended.err
+    assert COMMANDS[command] in ended.out, ended.err
 
 
 def test_a_pickled_job_is_run_again(run):
     assert run(f"seed=4 hydra.run.dir=first {PICKLES}").code == 0
     with pytest.warns(UserWarning, match="Experimental rerun"):
         again = run("--experimental-rerun first/config/config.pickle")
-    assert again.code == 0 and "ran with seed 4" in again.out
+    assert again.code == 0
+    assert "ran with seed 4" in again.out
 
 
 def test_every_listed_flag_is_tested(run):
@@ -93,7 +95,9 @@ def test_every_listed_flag_is_tested(run):
 )
 def test_a_misused_flag_is_one_error(run, command, message):
     ended = run(command)
-    assert ended.code == 1 and len(ended.errors) == 1 and message in ended.errors[0]
+    assert ended.code == 1
+    assert len(ended.errors) == 1
+    assert message in ended.errors[0]
 
 
 def test_only_one_module_imports_private_parts_of_hydra():

@@ -60,7 +60,8 @@ def sweep(tmp_path):
 
 def test_sweep_table(sweep):
     printed = python_m("tempcons.sweep table grid")
-    assert "job3" in printed and "tempcons -m" in printed
+    assert "job3" in printed
+    assert "tempcons -m" in printed
 
 
 @pytest.mark.slow

@@ -61,7 +61,8 @@ COMMANDS = """
 def test_a_command_of_an_earlier_readme_runs(command, tmp_path, monkeypatch, capsys):
     monkeypatch.setattr("tempcons.stages.job.prepare_run", lambda config, folder: torch.device("cpu"))
     ended = train([*command.split(), "--dry-run", f"output.cache={tmp_path}"], capsys)
-    assert ended.code == 0 and "clip: not in the cache" in ended.out, ended.err
+    assert ended.code == 0, ended.err
+    assert "clip: not in the cache" in ended.out, ended.err
 
 
 def test_what_an_old_name_stands_for(capsys):
@@ -123,7 +124,8 @@ def test_a_stored_sweep_opens(command, tmp_path, capsys, monkeypatch):
     name, *options = command.split()
     main([name, str(folder), *options])
     shown = capsys.readouterr()
-    assert "4 done" in shown.err and shown.out
+    assert "4 done" in shown.err
+    assert shown.out
 
 
 @pytest.mark.skipif(not STORED.exists(), reason="no stored sweep")
@@ -167,7 +169,8 @@ def test_calls_of_an_old_notebook_that_reads_a_sweep(tmp_path):
     assert found == {("job0", "done", "alpha=0.04"), ("job1", "done", "alpha=0.12"), ("job2", "failed", "alpha=0.4")}
     assert count(jobs) == "2 done, 1 failed"
     finished = require_whole(jobs)
-    assert "| job0" in markdown(finished) and "job2" not in markdown(finished)
+    assert "| job0" in markdown(finished)
+    assert "job2" not in markdown(finished)
     assert [point.settings for point in draw(finished, tmp_path / "pareto.svg")] == ["alpha=0.04", "alpha=0.12"]
     assert "<svg" in (tmp_path / "pareto.svg").read_text(encoding="utf-8")
 

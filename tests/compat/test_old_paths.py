@@ -42,7 +42,8 @@ def warns_of(old: str, new: str):
 def test_an_old_path_gives_the_same_module(old, new):
     with warns_of(old, new):
         module = import_module(f"tempcons.{old}")
-    assert module is import_module(f"tempcons.{new}") and module.__name__ == f"tempcons.{new}"
+    assert module is import_module(f"tempcons.{new}")
+    assert module.__name__ == f"tempcons.{new}"
 
 
 @pytest.mark.parametrize("old", [*MODULES, *ADAPTED])
@@ -66,8 +67,10 @@ def test_an_old_name_gives_the_same_object(module, old, new):
 def test_the_warning_points_at_the_users_line():
     with pytest.warns(DeprecationWarning) as caught:
         from tempcons.metrics.ewarp import e_warp, share
-    assert e_warp is tempcons.e_warp and callable(share)
-    assert len(caught) == 3 and {warning.filename for warning in caught} == {__file__}
+    assert e_warp is tempcons.e_warp
+    assert callable(share)
+    assert len(caught) == 3
+    assert {warning.filename for warning in caught} == {__file__}
 
 
 def test_a_module_that_never_existed_is_not_found():

@@ -155,7 +155,8 @@ def test_function_or_class_is_found_by_its_released_name(name):
 
 @pytest.mark.parametrize("name", ARGUMENTS)
 def test_it_takes_its_released_arguments_by_name_and_by_position(name):
-    signature, names = inspect.signature(resolve_name(f"tempcons.{name}")), ARGUMENTS[name].split()
+    signature = inspect.signature(resolve_name(f"tempcons.{name}"))
+    names = ARGUMENTS[name].split()
     assert signature.bind(**dict.fromkeys(names)).arguments.keys() == signature.bind(*names).arguments.keys()
 
 
@@ -168,7 +169,9 @@ def test_phase_1_takes_its_proxy_by_either_name(argument):
 def test_the_first_functions_still_work():
     frames = [np.full((20, 30, 3), 9, np.uint8)] * 2
     rows = list(resolve_name("tempcons.media.write:side_by_side")([frames, frames], ["a", "b"]))
-    assert len(rows) == 2 and rows[0].shape[0] > 20 and (rows[0][-20:] == np.hstack(frames)).all()
+    assert len(rows) == 2
+    assert rows[0].shape[0] > 20
+    assert (rows[0][-20:] == np.hstack(frames)).all()
     old = resolve_name("tempcons.training.generator_phase:GeneratorTunePhase")
     assert old(tiny_generator(), sample_codes, tiny_lpips(), tiny_recipe(), True, 3.0).alpha_interp == 3
 

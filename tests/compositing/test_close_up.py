@@ -19,7 +19,8 @@ def aligned_of(frames: Frames, side: int):
     """Return the geometry of centred faces whose crops have this side in the source."""
     points = side * np.array([[0.38, 0.45], [0.62, 0.45], [0.5, 0.6], [0.4, 0.72], [0.6, 0.72]])
     quad = np.array([[0, 0], [0, side], [side, side], [side, 0]], float) - 0.5
-    ids, detected = np.arange(len(frames)), np.ones(len(frames), bool)
+    ids = np.arange(len(frames))
+    detected = np.ones(len(frames), bool)
     return geometry_of(
         Aligned(
             frames, ids, np.repeat(points[None], len(ids), 0), np.repeat(quad[None], len(ids), 0), detected, (), "a"
@@ -38,9 +39,12 @@ def test_a_large_face_gets_more_detail_and_keeps_its_lighting() -> None:
         render_close_up(rendering, aligned_of(inverted, side), region, torch.device("cpu"))(0, SIZE)
         for side, region in ((600, "crop"), (600, "eyes"), (300, "crop"))
     )
-    assert fine.shape == (SIZE, SIZE, 3) and fine.std() > 0 and coarse.std() == 0
+    assert fine.shape == (SIZE, SIZE, 3)
+    assert fine.std() > 0
+    assert coarse.std() == 0
     np.testing.assert_allclose(fine.reshape(256, 2, 256, 2, 3).mean((1, 3)), 100, atol=1)
-    assert abs(fine.mean() - 100) < 1 and generator.size == 256
+    assert abs(fine.mean() - 100) < 1
+    assert generator.size == 256
     eye_band = region_mask(aligned_of(inverted, 600), 0, SIZE, "eyes")
     np.testing.assert_allclose(eyes[eye_band], fine[eye_band], atol=1e-3)  # the rest isn't rendered again
     assert (eyes[440:] == 100).all()

@@ -36,7 +36,8 @@ def small(image: np.ndarray) -> np.ndarray:
 
 def aligned_of(frames: np.ndarray):
     count = len(frames)
-    points, quads = np.repeat(FACE[None], count, 0), np.repeat(QUAD[None], count, 0)
+    points = np.repeat(FACE[None], count, 0)
+    quads = np.repeat(QUAD[None], count, 0)
     return geometry_of(Aligned(Frames(frames), np.arange(count), points, quads, np.ones(count, bool), (), "aligned"))
 
 
@@ -45,10 +46,8 @@ def transfer(
 ) -> list[np.ndarray]:
     """Run detail transfer on TOTAL equal frames and return the results (SIDE, SIDE, 3)."""
     crops, old, new = (np.repeat(image[None], TOTAL, 0) for image in (small(source), before, after))
-    mask, renderers = (
-        soften(np.ones((GRID, GRID), bool), 0.1),
-        [partial(load_crop, Frames(frames)) for frames in (old, new)],
-    )
+    mask = soften(np.ones((GRID, GRID), bool), 0.1)
+    renderers = [partial(load_crop, Frames(frames)) for frames in (old, new)]
     keep_eyes = not removes_glasses and preserves_eyes(aligned_of(crops), Frames(old), Frames(new))
     patches = list(
         detail_patches(aligned_of(crops), renderers, GRID, keep_eyes=keep_eyes, removes_glasses=removes_glasses)
@@ -80,7 +79,8 @@ def test_the_source_does_not_show_through_new_content(source) -> None:
     after[24:40, 24:40] = 15
     result = transfer(source, small(source), after)[1]
     patch = result[170:230, 170:230].astype(float)
-    assert patch.std() < 3 and patch.mean() < 40
+    assert patch.std() < 3
+    assert patch.mean() < 40
     np.testing.assert_allclose(result[40:100, 40:100].astype(int), source[40:100, 40:100], atol=3)
 
 
@@ -94,7 +94,8 @@ def test_an_eye_that_the_edit_opens_comes_from_the_generator(source) -> None:
         image[(np.hypot(x, y) < 4) & (abs(y) < height)] = 30
         return image
 
-    before, after = eye(4), eye(7)
+    before = eye(4)
+    after = eye(7)
     filmed, rendered = (cv2.resize(image, (SIDE, SIDE), interpolation=cv2.INTER_CUBIC) for image in (before, after))
     middle = slice(150, 250), slice(140, 260)
     result = transfer(filmed, before, after)[1][middle].astype(float)
@@ -106,7 +107,8 @@ def test_an_eye_that_the_edit_opens_comes_from_the_generator(source) -> None:
 def test_removed_rims_leave_no_trace(source) -> None:
     """The generator's rims are slightly offset from the source's; neither pair may leave a trace."""
     flat = np.full_like(source, 150)
-    rims, rendered = flat.copy(), flat.copy()
+    rims = flat.copy()
+    rendered = flat.copy()
     cv2.rectangle(rims, (160, 160), (360, 250), (40, 40, 40), 5)
     cv2.rectangle(rendered, (164, 163), (364, 253), (60, 60, 60), 5)
     result = transfer(rims, small(rendered), small(flat), removes_glasses=True)[1].astype(int)
@@ -126,7 +128,9 @@ def test_removing_glasses_keeps_the_source_eyes(source) -> None:
 
 def test_the_source_gaze_is_kept_unless_an_edit_closes_the_eyes(source) -> None:
     skin = np.full_like(source, 150)
-    filmed, gaze_before, gaze_after = skin.copy(), skin.copy(), skin.copy()
+    filmed = skin.copy()
+    gaze_before = skin.copy()
+    gaze_after = skin.copy()
     cv2.circle(filmed, (196, 200), 12, (30, 30, 30), -1)
     cv2.circle(gaze_before, (204, 200), 12, (30, 30, 30), -1)
     cv2.circle(gaze_after, (206, 200), 12, (30, 30, 30), -1)
@@ -138,15 +142,18 @@ def test_the_source_gaze_is_kept_unless_an_edit_closes_the_eyes(source) -> None:
 
 def test_the_whole_beard_is_removed_although_the_generator_renders_only_part() -> None:
     skin = np.full((GRID, GRID, 3), 150, np.float32)
-    source, before = skin + 20 * np.random.default_rng(0).standard_normal((GRID, GRID, 1), np.float32), skin.copy()
+    source = skin + 20 * np.random.default_rng(0).standard_normal((GRID, GRID, 1), np.float32)
+    before = skin.copy()
     before[180:230, 100:160] = source[180:230, 100:160]
     removed = removed_stubble_mask(source, before, skin)
-    assert removed[160:240, 70:190].min() > 0.95 and not removed[:120].any()
+    assert removed[160:240, 70:190].min() > 0.95
+    assert not removed[:120].any()
     assert not removed_stubble_mask(source, before, before).any()
 
 
 def test_a_large_generator_keeps_the_detail_of_a_4k_frame() -> None:
-    random, size = np.random.default_rng(0), 1024
+    random = np.random.default_rng(0)
+    size = 1024
     frame = random.integers(100, 156, (2160, 3840, 3), dtype=np.uint8)
     quad = corners(np.array([1900.0, 1100.0]), np.array([700.0, 60.0]))
     before = np.full((size, size, 3), 128, np.uint8)

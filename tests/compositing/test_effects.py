@@ -31,10 +31,12 @@ def own_file(tmp_path, monkeypatch):
 
 def test_the_manuals_file_of_effects_gives_working_filters_and_prompts(own_file):
     own_file.write_bytes(re.findall(rb"```yaml\n(.*?)```", (ROOT / "docs" / "filters.md").read_bytes(), re.DOTALL)[0])
-    (hair, _, nose), (head, image) = find_filter("clown").layers, face()
+    hair, _, nose = find_filter("clown").layers
+    head, image = face()
     assert 255 * hair.colour == pytest.approx([0xB4, 0x56, 0x2A])
     green = painted(nose, head, image)[..., 1] / image[..., 1]
-    assert green[near(head, NOSE_TIP, 2)].mean() < 0.4 and green[near(head, CHEEK, 2)].mean() > 0.98
+    assert green[near(head, NOSE_TIP, 2)].mean() < 0.4
+    assert green[near(head, CHEEK, 2)].mean() > 0.98
     assert decode_layer(*encode_layer(find_filter("martian").layers[0])).absorption.tolist() == [0.5, 0, 0.4]
     retouches = retouches_for_prompt("light copper hair and a clown's nose")
     assert retouches == (Retouch("hair", colour="light copper"), Retouch("red_nose"))

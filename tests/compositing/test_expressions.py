@@ -24,12 +24,15 @@ def test_brows_move_and_lids_keep_the_ratio_of_their_gap(name, down, opening):
 
 
 def test_a_confined_displacement_moves_nothing_outside_its_region():
-    shape, lips = load_template().shape.astype(np.float64), _region_weights("lips")[: mesh.POINTS]
+    shape = load_template().shape.astype(np.float64)
+    lips = _region_weights("lips")[: mesh.POINTS]
     offsets = np.abs(mesh_layer_for(Retouch("angry")).displacement.confined(lips).of(shape)).max(1)
-    assert offsets[shape[:, 1] < 0.2].max() < 0.005 and offsets[mesh.OUTER_LIPS].max() > 0.04
+    assert offsets[shape[:, 1] < 0.2].max() < 0.005
+    assert offsets[mesh.OUTER_LIPS].max() > 0.04
 
 
 def test_holes_are_filled_from_their_surroundings_alone():
-    image, known = np.full((45, 60, 3), 90, np.float32), np.ones((45, 60), np.float32)
+    image = np.full((45, 60, 3), 90, np.float32)
+    known = np.ones((45, 60), np.float32)
     image[10:35, 10:50], known[10:35, 10:50] = 255, 0
     assert fill_holes(image, known) == pytest.approx(np.full_like(image, 90), abs=0.1)

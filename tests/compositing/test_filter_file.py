@@ -109,9 +109,12 @@ def test_control_characters_are_removed_from_a_name(path):
 
 
 def test_a_stack_has_one_pair_of_glasses_on_top_and_the_strictest_licence():
-    pair, mark = Filter("pair", (GLASSES,), {"a": "NC"}, False), Filter("mark", (SURFACE,), {"b": "MIT"}, True)
+    pair = Filter("pair", (GLASSES,), {"a": "NC"}, False)
+    mark = Filter("mark", (SURFACE,), {"b": "MIT"}, True)
     both = stack([pair, mark])
-    assert both.layers[1] is GLASSES and not both.commercial_use and both.licences == {"a": "NC", "b": "MIT"}
+    assert both.layers[1] is GLASSES
+    assert not both.commercial_use
+    assert both.licences == {"a": "NC", "b": "MIT"}
     with pytest.raises(ConfigError, match="more than one pair"):
         stack([pair, pair])
 

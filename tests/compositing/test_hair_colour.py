@@ -80,10 +80,12 @@ def test_hair_that_comes_into_view_later_is_dyed(tracked):
 def test_the_scalp_between_braids_is_not_dyed(tracked):
     frame, head = tracked[0]
     x, y, _ = head.pose.to_image(np.array([0, -1.6, 0.5])).round().astype(int)
-    parted, partings = frame.copy(), np.s_[y - 8 : y + 8, [x - 12, x - 11, x, x + 1, x + 12, x + 13]]
+    parted = frame.copy()
+    partings = np.s_[y - 8 : y + 8, [x - 12, x - 11, x, x + 1, x + 12, x + 13]]
     parted[partings] = 0.9 * head.light
     difference = change(BLUE.fitted_to(head, RgbBuffer(parted)), parted, head)
-    assert np.abs(difference[partings]).mean() < 3 and difference[y, [x - 6, x + 6], 2].min() > 40
+    assert np.abs(difference[partings]).mean() < 3
+    assert difference[y, [x - 6, x + 6], 2].min() > 40
 
 
 def test_a_head_at_the_edge_of_the_frame_is_dyed_without_an_error(tracked):
@@ -98,14 +100,18 @@ def test_only_grey_hair_is_covered(tracked):
     cover = HairColour(parse_colour("brunette", "hair"), only_grey=True)
     assert not change(cover.fitted_to(head, RgbBuffer(frame)), frame, head).any()
     greying = change(HairColour(parse_colour("grey", "hair")).fitted_to(head, RgbBuffer(frame)), frame, head)
-    grey, is_hair = (frame + greying).astype(np.uint8), greying.mean(2) > 50
+    grey = (frame + greying).astype(np.uint8)
+    is_hair = greying.mean(2) > 50
     covering = change(cover.fitted_to(head, RgbBuffer(grey)), grey, head)
     assert covering[is_hair].mean() < -0.5 * greying[is_hair].mean()
 
 
 def test_only_a_mass_of_parallel_strands_counts_as_straight():
-    noise, mass = np.random.default_rng(0).normal(0, 20, (120, 120)).astype(np.float32), np.ones((120, 120), np.float32)
-    straight, curly, thin = cv2.blur(noise, (1, 25)), cv2.blur(noise, (3, 3)), mass * (np.arange(120) % 20 < 8)
+    noise = np.random.default_rng(0).normal(0, 20, (120, 120)).astype(np.float32)
+    mass = np.ones((120, 120), np.float32)
+    straight = cv2.blur(noise, (1, 25))
+    curly = cv2.blur(noise, (3, 3))
+    thin = mass * (np.arange(120) % 20 < 8)
     assert straightness(straight, mass, 40) == 1
     assert straightness(curly, mass, 40) == straightness(straight, thin, 40) == 0
 
@@ -114,12 +120,14 @@ def test_a_tan_darkens_face_and_neck_and_leaves_the_background(tracked):
     frame, head = tracked[0]
     relative = change(Tan().fitted_to(head, RgbBuffer(frame)), frame, head).sum(2) / (frame.sum(2) + 1)
     cheek, neck, wall = head.pose.to_image(np.array([[0.5, 0.5, 0], [0, 2.05, 0.7], [2.3, 0, 0]])).round().astype(int)
-    assert relative[cheek[1], cheek[0]] < -0.2 and relative[neck[1], neck[0]] < -0.15
+    assert relative[cheek[1], cheek[0]] < -0.2
+    assert relative[neck[1], neck[0]] < -0.15
     assert abs(relative[wall[1], wall[0]]) < 0.01
 
 
 def test_the_guided_filter_moves_a_mask_onto_an_edge():
-    image, mask = np.zeros((40, 40, 3), np.float32), np.zeros((40, 40), np.float32)
+    image = np.zeros((40, 40, 3), np.float32)
+    mask = np.zeros((40, 40), np.float32)
     image[:, 20:, 1], mask[:, 20:] = 200, 1
     slopes, offset = guided_filter(image, cv2.blur(mask, (7, 7)), 8, 1.0)
     fitted = (slopes * image).sum(2) + offset

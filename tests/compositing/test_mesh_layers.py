@@ -20,7 +20,8 @@ from tempcons.faces.pose import Pose
 from tempcons.faces.template import load_template
 from tempcons.video.buffer import RgbBuffer
 
-GREY, SHAPE = np.full((320, 320, 3), 150, np.uint8), load_template().shape.astype(float)
+GREY = np.full((320, 320, 3), 150, np.uint8)
+SHAPE = load_template().shape.astype(float)
 
 
 def geometry_at_yaws(*degrees, **options):
@@ -53,15 +54,19 @@ def dark():
 
 @pytest.fixture(scope="module")
 def glasses():
-    model, colours = GlassesModel(LensShape(), -0.37, (1.16, -0.04, 1.17)), np.outer([0.1, 0.95, 1, 0], np.ones(3))
+    model = GlassesModel(LensShape(), -0.37, (1.16, -0.04, 1.17))
+    colours = np.outer([0.1, 0.95, 1, 0], np.ones(3))
     return Glasses.from_arrays(Glasses(model, SHAPE[NOSE].mean(0), *colours, 0.5).to_arrays())
 
 
 def test_a_surface_scales_with_the_light_and_spares_eyes_and_background(dark):
     geometry = geometry_at_yaws(20)
-    points, bright, dim = geometry.points[0], painted(dark, geometry, GREY), painted(dark, geometry, GREY // 5)
+    points = geometry.points[0]
+    bright = painted(dark, geometry, GREY)
+    dim = painted(dark, geometry, GREY // 5)
     assert (intensity_at(bright, points[205]), intensity_at(dim, points[205])) == pytest.approx((75, 15), abs=1)
-    assert intensity_at(bright, points[mesh.LEFT_EYE].mean(0)) == 150 and (bright[:20] == 150).all()
+    assert intensity_at(bright, points[mesh.LEFT_EYE].mean(0)) == 150
+    assert (bright[:20] == 150).all()
 
 
 @pytest.mark.parametrize("masks", [(0, 0, 1, 0), (1, 1, 0, 0)], ids=["occluder", "hair"])
@@ -77,7 +82,8 @@ def test_hair_and_objects_occlude_the_layers(dark, glasses, masks):
 
 
 def test_lips_close_even_if_the_edit_parts_them():
-    (upper, lower), closed = mesh.opposite_points(mesh.INNER_LIPS), SHAPE.copy()
+    upper, lower = mesh.opposite_points(mesh.INNER_LIPS)
+    closed = SHAPE.copy()
     closed[lower] = closed[upper]
     smiling = SHAPE.copy()
     smiling[mesh.INNER_LIPS, 0] *= 1.2
@@ -90,14 +96,16 @@ def test_lips_close_even_if_the_edit_parts_them():
 @pytest.mark.parametrize("degrees", [-45, 45])
 def test_the_near_arm_reaches_the_ear_and_the_head_hides_the_far_one(glasses, degrees):
     geometry = geometry_at_yaws(degrees)
-    image, pose = painted(glasses, geometry, GREY), geometry.pose(0)
+    image = painted(glasses, geometry, GREY)
+    pose = geometry.pose(0)
     x, _, z = (points := glasses.model.frame.points).T
     near_side = x * pose.view[0] < 0  # the far point is seen through the middle of a lens
     near, far = (
         pose.to_image(points[arm].mean(0))
         for arm in (near_side & (abs(z - 0.9) < 0.07), ~near_side & (abs(z - 0.3) < 0.07))
     )
-    assert intensity_at(image, near) < 70 and intensity_at(image, far) > 130
+    assert intensity_at(image, near) < 70
+    assert intensity_at(image, far) > 130
 
 
 def test_glasses_blur_with_the_motion(glasses):
@@ -112,9 +120,12 @@ def test_glasses_blur_with_the_motion(glasses):
 def test_the_shape_of_a_rim_is_recovered():
     true = LensShape(gap=0.16, y=0.05, half_width=0.38, half_height=0.26)
     lens, rim, tint = fit_lens((abs(true.level(X, Y) - 1) < 0.08).astype(np.float32))
-    assert lens[:4] == pytest.approx(true[:4], abs=0.015) and rim > 0.7 and abs(tint) < 0.1
+    assert lens[:4] == pytest.approx(true[:4], abs=0.015)
+    assert rim > 0.7
+    assert abs(tint) < 0.1
 
 
 def test_reference_frames_are_few_and_cover_the_poses():
     chosen = select_references(geometry_at_yaws(*np.linspace(-40, 40, 81))).tolist()
-    assert len(chosen) == MAX_PER_SCENE and {0, 40, 80} <= set(chosen)
+    assert len(chosen) == MAX_PER_SCENE
+    assert {0, 40, 80} <= set(chosen)

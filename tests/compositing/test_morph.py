@@ -12,7 +12,8 @@ def lips(row):
 
 
 def test_lips_move_instead_of_showing_twice():
-    source, edited = lips(45), lips(51)
+    source = lips(45)
+    edited = lips(51)
     middle = morph(source, edited, 0.5).astype(int)
     blend = cv2.addWeighted(source, 0.5, edited, 0.5, 0).astype(int)
     assert np.abs(middle - lips(48)).sum() < 0.5 * np.abs(blend - lips(48)).sum()

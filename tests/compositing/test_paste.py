@@ -22,7 +22,8 @@ def square(x: float, y: float, half: float, angle: float = 0.0) -> np.ndarray:
 
 def within(quad: np.ndarray, size: tuple[int, int], margin: float) -> np.ndarray:
     """Return a mask (H, W) bool of the quad, grown by a margin in px."""
-    centre, axis = quad.mean(0), (quad[3] - quad[0]) / 2
+    centre = quad.mean(0)
+    axis = (quad[3] - quad[0]) / 2
     half = float(np.linalg.norm(axis))
     y, x = np.mgrid[: size[0], : size[1]]
     offset = np.stack([x, y], axis=-1) - centre
@@ -39,8 +40,10 @@ def within(quad: np.ndarray, size: tuple[int, int], margin: float) -> np.ndarray
     st.sampled_from([16, 33, 64]),
 )
 def test_pixels_outside_the_quad_are_unchanged(x: float, y: float, half: float, angle: float, size: int) -> None:
-    frame, quad = natural(70, 90), square(x, y, half, angle)
-    image, mask = np.full((size, size, 3), 250, np.float32), soften(np.ones((size, size), bool), 0.2)
+    frame = natural(70, 90)
+    quad = square(x, y, half, angle)
+    image = np.full((size, size, 3), 250, np.float32)
+    mask = soften(np.ones((size, size), bool), 0.2)
     outside = ~within(quad, (70, 90), 3 + 4 * half / size)
     for result in (
         paste_feathered(frame, quad, image, mask),
@@ -53,7 +56,8 @@ def test_pixels_outside_the_quad_are_unchanged(x: float, y: float, half: float, 
 @settings(deadline=None, max_examples=20)
 @given(st.floats(0, 95), st.floats(0, 80), st.floats(8, 40), st.floats(-3.1, 3.1), st.sampled_from([96, 512]))
 def test_pasting_an_unedited_crop_restores_the_frame(x: float, y: float, half: float, angle: float, size: int) -> None:
-    frame, quad = natural(80, 96), square(x, y, half, angle)
+    frame = natural(80, 96)
+    quad = square(x, y, half, angle)
     image = crop_face(frame, quad, size).astype(np.float32)
     result = paste_feathered(frame, quad, image, np.ones((size, size), np.float32))
     inside = within(quad, (80, 96), -2)
@@ -63,15 +67,18 @@ def test_pasting_an_unedited_crop_restores_the_frame(x: float, y: float, half: f
 def test_the_image_is_placed_at_its_quad() -> None:
     image = np.zeros((32, 32, 3), np.float32)
     image[:16, :, 0] = 255  # red above
-    frame, hard = np.full((60, 80, 3), 9, np.uint8), np.ones((32, 32), np.float32)
+    frame = np.full((60, 80, 3), 9, np.uint8)
+    hard = np.ones((32, 32), np.float32)
     result = paste_feathered(frame, square(40, 30, 16), image, hard)
-    assert result[20, 40].tolist() == [255, 0, 0] and result[40, 40].tolist() == [0, 0, 0]
+    assert result[20, 40].tolist() == [255, 0, 0]
+    assert result[40, 40].tolist() == [0, 0, 0]
     assert result[5, 40].tolist() == [9, 9, 9]
 
 
 @pytest.mark.parametrize("mode", ["feather", "poisson"])
 def test_blending_hides_the_border(mode: str) -> None:
-    frame, quad = natural(120, 160), square(80, 60, 30)
+    frame = natural(120, 160)
+    quad = square(80, 60, 30)
     image = crop_face(frame, quad, 128).astype(np.float32) * 0.8 + 40
     hard = np.ones((128, 128), np.float32)
     plain = paste_feathered(frame, quad, image, hard)
@@ -92,7 +99,9 @@ def test_blending_hides_the_border(mode: str) -> None:
 # crop, so the window doesn't affect the rounding.
 @pytest.mark.parametrize(("half", "angle"), [(12.0, 0.4), (32 * 32 / np.hypot(10, 4), np.arctan2(4, 10))])
 def test_pasting_only_the_changed_window_equals_pasting_the_whole_crop(half: float, angle: float) -> None:
-    frame, quad, mask = natural(240, 260), square(130, 120, half, angle), np.zeros((64, 64), np.float32)
+    frame = natural(240, 260)
+    quad = square(130, 120, half, angle)
+    mask = np.zeros((64, 64), np.float32)
     patch = Patch(np.zeros_like(mask), np.full((64, 64, 3), 250, np.float32))
     np.testing.assert_array_equal(paste(frame, quad, patch.faded(mask)), frame)
     mask[20:30, 8:40] = 1

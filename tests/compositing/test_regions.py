@@ -20,14 +20,17 @@ QUAD = corners(np.array([50.0, 50]), np.array([40.0, 0]))
 def test_soft_masks_stay_within_their_region(seed: int, feather: float) -> None:
     region = dilated(np.random.default_rng(seed).random((24, 24)) > 0.97, 0.15)
     mask = soften(region, feather)
-    assert mask.min() >= 0 and mask.max() <= 1 and not mask[~region].any()
+    assert mask.min() >= 0
+    assert mask.max() <= 1
+    assert not mask[~region].any()
     if feather == 0:
         np.testing.assert_array_equal(mask, region)
 
 
 def test_the_edge_of_the_crop_is_a_border_too() -> None:
     mask = soften(np.ones((32, 32), bool), 0.25)
-    assert mask[0].max() < 0.05 and mask[16, 16] == 1
+    assert mask[0].max() < 0.05
+    assert mask[16, 16] == 1
 
 
 def test_a_rough_mask_snaps_to_the_edge() -> None:
@@ -50,4 +53,5 @@ def test_regions_are_nested_and_contain_their_landmarks() -> None:
     regions = [region_mask(geometry, 0, 128, name) for name in names]
     assert all((inner <= outer).all() and inner.sum() < outer.sum() for inner, outer in pairwise(regions))
     x, y = transform(source_to_crop(QUAD, 128), FIVE).round().astype(int).T
-    assert regions[2][y, x].all() and region_mask(geometry, 0, 128, "eyes")[y, x].tolist() == [True] * 3 + [False] * 2
+    assert regions[2][y, x].all()
+    assert region_mask(geometry, 0, 128, "eyes")[y, x].tolist() == [True] * 3 + [False] * 2

@@ -38,6 +38,7 @@ def test_the_manuals_layer_blurs_the_face_and_stores_itself(monkeypatch):
     names = {"frames": read_pyav(probe(demo_clip()), [0])}
     exec(re.search(r"## Add a kind of layer.*?```python\n(.*?)```", manual, re.DOTALL)[1], names)
     change = np.abs(names["frame"].pixels.astype(int) - names["frame"].source)
-    assert change[130:230, 270:360].mean() > 5 and not change[:, :200].any()
+    assert change[130:230, 270:360].mean() > 5
+    assert not change[:, :200].any()
     monkeypatch.setitem(KINDS, "blur", names["Blur"])
     assert decode_layer(*encode_layer(names["Blur"]().scaled(2))).strength == 2

@@ -29,7 +29,8 @@ pytestmark = pytest.mark.slow
 
 TOTAL, SIZE = 6, 32
 WITH_FACE = np.array([0, 1, 3, 4])
-DETAIL, TUNED = parsed().stitch, parsed("stitch=tuned").stitch
+DETAIL = parsed().stitch
+TUNED = parsed("stitch=tuned").stitch
 FEATHER = replace(DETAIL, detail=False)
 CONFIGS = [DETAIL, FEATHER, replace(FEATHER, mode="poisson"), replace(FEATHER, region="crop")]
 
@@ -44,7 +45,8 @@ def clip() -> Clip:
 def aligned() -> Aligned:
     points = np.repeat(FACE[None], len(WITH_FACE), axis=0)
     gray = np.full((len(WITH_FACE), SIZE, SIZE, 3), 90, np.uint8)
-    quads, detected = quad_from_landmarks(points), np.ones(len(WITH_FACE), bool)
+    quads = quad_from_landmarks(points)
+    detected = np.ones(len(WITH_FACE), bool)
     return Aligned(Frames(gray), WITH_FACE + 40, points, quads, detected, (43,), "aligned")
 
 
@@ -80,7 +82,8 @@ def test_only_faces_change(clip, aligned, config) -> None:
     result = np.stack(list(composited_frames(clip, aligned, edited, config)))
     changed = (result != clip.frames.array).any(-1)
     assert np.flatnonzero(changed.any((1, 2))).tolist() == WITH_FACE.tolist()
-    low, high = aligned.quads[0].min(0).astype(int) - 3, aligned.quads[0].max(0).astype(int) + 4
+    low = aligned.quads[0].min(0).astype(int) - 3
+    high = aligned.quads[0].max(0).astype(int) + 4
     changed[:, max(low[1], 0) : high[1], max(low[0], 0) : high[0]] = False
     assert not changed.any()
 
@@ -158,13 +161,15 @@ def test_a_jaw_is_free_to_move_unless_hair_or_a_beard_grows_around_it(aligned) -
         2,
     ]
     free, fitted = (blend_mask(geometry_of(aligned), outlines, "face", DETAIL, 0, 128) for outlines in ([], [before]))
-    assert (free >= fitted).all() and free[~face].sum() > 1.5 * fitted[~face].sum()
+    assert (free >= fitted).all()
+    assert free[~face].sum() > 1.5 * fitted[~face].sum()
 
 
 def test_the_last_phase_is_pasted_and_cached(clip, aligned, tmp_path) -> None:
     edited = edit_of(aligned, [0, 50, 100, 150])
     first, second = (replaced(clip, aligned, edited, FEATHER, cache=tmp_path) for _ in range(2))
-    assert first.key == second.key and first.frame_ids.tolist() == clip.frame_ids.tolist()
+    assert first.key == second.key
+    assert first.frame_ids.tolist() == clip.frame_ids.tolist()
     expected = composited_frames(clip, aligned, edited, FEATHER)
     # Stored layers are rounded to whole intensities.
     np.testing.assert_allclose(first.frames.take(slice(None)).astype(int), np.stack(list(expected)), atol=1)

@@ -47,9 +47,11 @@ def with_eyes(head, image):
 
 @pytest.mark.parametrize("kind", STORED)
 def test_a_retouch_survives_a_filter_file(kind):
-    layer, (head, image) = mesh_layer_for(Retouch(kind, 0.8)), face()
+    layer = mesh_layer_for(Retouch(kind, 0.8))
+    head, image = face()
     decoded = decode_layer(*encode_layer(layer))
-    assert type(decoded) is type(layer) and getattr(decoded, "only_grey", False) == (kind == "cover_grey")
+    assert type(decoded) is type(layer)
+    assert getattr(decoded, "only_grey", False) == (kind == "cover_grey")
     np.testing.assert_allclose(painted(decoded, head, noisy(image)), painted(layer, head, noisy(image)), atol=2)
 
 
@@ -68,11 +70,13 @@ def test_half_a_head_is_edited_like_the_whole_and_one_outside_not_at_all(kind, m
 def test_a_crease_goes_and_pores_tone_and_jewellery_stay(skin):
     head, image = face(skin)
     rows, columns = near(head, CHEEK, 14)
-    crease, stud = np.s_[rows, columns.start + 13 : columns.start + 17], near(head, FOREHEAD, 3)
+    crease = np.s_[rows, columns.start + 13 : columns.start + 17]
+    stud = near(head, FOREHEAD, 3)
     image[crease] *= [0.65, 0.58, 0.56]
     image[stud] = 250, 215, 60
     image = noisy(image, 0.015 * skin.mean())
-    result, plain = painted(WrinkleRemoval(may_have_beard=False), head, image), near(head, 280, 6)
+    result = painted(WrinkleRemoval(may_have_beard=False), head, image)
+    plain = near(head, 280, 6)
     np.testing.assert_allclose(result[crease].mean((0, 1)), skin, rtol=0.08)
     np.testing.assert_allclose(result[stud], image[stud], atol=6)
     np.testing.assert_allclose(result[plain].mean((0, 1)), skin, atol=2)
@@ -117,14 +121,17 @@ def test_eye_colour_dyes_the_iris_where_it_is_and_leaves_pupil_and_sclera(skin):
     x, y = np.rint(head.points[mesh.LEFT_EYE, :2].mean(0)).astype(int) + np.array([4, 0])
     cv2.circle(image, (int(x), int(y)), 9, (45, 30, 20), -1)
     change = painted(mesh_layer_for(Retouch("eyes", colour="blue")), head, image) - image
-    assert change[y, x - 6, 2] > 40 and change[y, x + 6, 2] > 40
-    assert np.abs(change[y, x]).max() < 3 and np.abs(change[y, x - 13]).max() < 3
+    assert change[y, x - 6, 2] > 40
+    assert change[y, x + 6, 2] > 40
+    assert np.abs(change[y, x]).max() < 3
+    assert np.abs(change[y, x - 13]).max() < 3
 
 
 def test_hair_left_on_a_bald_head_becomes_skin_inside_the_skull_and_wall_outside():
     head, _ = face()
     head = replace(head, points=head.points + np.array([100, 150, 0]), quad=head.quad + np.array([100, 150]))
-    image, hair = np.full((550, 520, 3), (200.0, 210, 240)), np.zeros((550, 520), np.float32)
+    image = np.full((550, 520, 3), (200.0, 210, 240))
+    hair = np.zeros((550, 520), np.float32)
     cv2.ellipse(image, (260, 310), (100, 180), 0, 0, 360, LIGHT_SKIN.tolist(), -1)
     cv2.ellipse(hair, (260, 190), (110, 80), 0, 180, 360, 1.0, -1)
     image[hair > 0] = 25

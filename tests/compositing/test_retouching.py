@@ -34,7 +34,8 @@ def test_lipstick_is_on_the_lips_and_not_on_teeth_or_skin(skin, off_by):
 
 def test_lipstick_is_in_the_scenes_light_and_keeps_highlights():
     head, image = face()
-    window, warm = near(head, LOWER_LIP), np.array([0.6, 0.5, 0.35])
+    window = near(head, LOWER_LIP)
+    warm = np.array([0.6, 0.5, 0.35])
     plain = painted(BLUE, head, image)[window].mean((0, 1))
     dim = painted(BLUE, replace(head, light=head.light * warm), image * warm)[window].mean((0, 1))
     assert dim / plain == pytest.approx(warm, abs=0.08)
@@ -44,11 +45,13 @@ def test_lipstick_is_in_the_scenes_light_and_keeps_highlights():
 
 def test_lipstick_in_grey_video_stays_grey_and_warns_once(caplog):
     head, image = face()
-    head, grey = replace(head, light=np.full(3, head.light.mean())), image.mean(2, keepdims=True).repeat(3, 2)
+    head = replace(head, light=np.full(3, head.light.mean()))
+    grey = image.mean(2, keepdims=True).repeat(3, 2)
     layer = BLUE.scaled(1)
     painted(layer, head, grey)  # as in an earlier scene
     result = painted(layer, head, grey)
-    assert np.ptp(result, axis=2).max() <= 1 and result[near(head, LOWER_LIP)].mean() < 90
+    assert np.ptp(result, axis=2).max() <= 1
+    assert result[near(head, LOWER_LIP)].mean() < 90
     assert caplog.text.count("has no colour") == 1
 
 
@@ -79,7 +82,8 @@ class TestBoth:
 
     def test_an_occluder_hides_the_layer(self, layer):
         head, image = face()
-        head, image = replace(head, masks=head.masks._replace(occluder=head.masks.face)), noisy(image).round()
+        head = replace(head, masks=head.masks._replace(occluder=head.masks.face))
+        image = noisy(image).round()
         assert np.array_equal(painted(layer, head, image), image)
 
     def test_a_jittering_mesh_hardly_shows(self, layer):

@@ -28,7 +28,8 @@ def test_a_single_flicker_is_spread_and_the_order_stays(texture) -> None:
 
 def test_content_that_moves_with_the_face_stays_sharp(texture) -> None:
     """A square that moves with the source, and noise that doesn't."""
-    random, square = np.random.default_rng(1), np.zeros((SIDE, SIDE, 1), np.float32)
+    random = np.random.default_rng(1)
+    square = np.zeros((SIDE, SIDE, 1), np.float32)
     square[24:40, 8:24] = 100
     clean = [np.roll(square, STEP * index, axis=1) for index in range(TOTAL)]
     noisy = [image + 10 * random.standard_normal(image.shape).astype(np.float32) for image in clean]

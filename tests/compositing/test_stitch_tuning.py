@@ -38,7 +38,8 @@ BRIEF = replace(QUICK, steps=3, steps_after=2)
 
 def load(positions: range) -> Batch:
     """Return a batch whose source is rendered from other codes, and whose edit is the generator's own image."""
-    generator, window = tiny_generator(), slice(positions.start, positions.stop)
+    generator = tiny_generator()
+    window = slice(positions.start, positions.stop)
     codes = tiny_codes(generator, TOTAL)[window]
     inner = torch.zeros(len(codes), 1, SIZE, SIZE)
     inner[..., 6:-6, 6:-6] = 1
@@ -63,7 +64,8 @@ def result(tmp_path_factory) -> torch.Tensor:
 
 
 def test_the_masked_error_is_the_mean_within_the_mask_and_zero_without_one() -> None:
-    x, y = torch.zeros(1, 3, 2, 2), torch.ones(1, 3, 2, 2)
+    x = torch.zeros(1, 3, 2, 2)
+    y = torch.ones(1, 3, 2, 2)
     mask = torch.tensor([[[[1.0, 0], [0, 0]]]])
     assert masked_squared_error(x, y, mask) == 1
     assert masked_squared_error(x, y, torch.zeros_like(mask)) == 0
@@ -86,12 +88,14 @@ def test_the_border_surrounds_the_region_and_stays_inside_the_frame() -> None:
     tuning = replace(QUICK, reach=0.1, edge=0.1)
     quad = corners(np.array([50.0, 50]), np.array([20.0, 0]))
     border, content = border_masks(region, quad, (100, 100), tuning)
-    assert border.sum() == 8 * 8 - 4 * 4 and content.sum() == 4 * 4
+    assert border.sum() == 8 * 8 - 4 * 4
+    assert content.sum() == 4 * 4
     border, _ = border_masks(np.ones_like(region), quad, (100, 100), tuning)
     assert border.sum() == 20 * 20 - 16 * 16
     half_outside = quad - [50, 0]
     border, _ = border_masks(np.ones_like(region), half_outside, (100, 100), tuning)
-    assert not border[:, :10].any() and border[:, 10:].any()
+    assert not border[:, :10].any()
+    assert border[:, 10:].any()
 
 
 def test_the_border_approaches_the_source_and_the_content_is_kept(result) -> None:

@@ -82,16 +82,20 @@ def test_strokes_follow_what_moves_and_rest_on_the_wall():
 
 
 def test_the_mask_takes_in_changes_that_touch_the_face_and_no_others():
-    face, change = np.zeros((128, 128), bool), np.zeros((128, 128), np.float32)
+    face = np.zeros((128, 128), bool)
+    change = np.zeros((128, 128), np.float32)
     ear, lamp = np.s_[60:70, 18:40], np.s_[60:70, 108:118]
     face[40:100, 40:88], change[ear], change[lamp] = True, 1, 1
     mask = grow_mask(face, change)
-    assert mask[face].min() > 0.95 and mask[ear].min() > 0.95 and mask[lamp].max() == 0
+    assert mask[face].min() > 0.95
+    assert mask[ear].min() > 0.95
+    assert mask[lamp].max() == 0
 
 
 def styled_clip(spec: LayerSpec, span: Span, frame_filter=FILTER, side=32, **stitch) -> Frames:
     """Composite a grey clip of three frames, whose first and last have a face with a dark and a light nose."""
-    ids, points = np.arange(3), np.stack([POINTS] * 2)
+    ids = np.arange(3)
+    points = np.stack([POINTS] * 2)
     clip = Clip(Frames(np.stack([GREY] * 3)), ids, ids / 25, 25.0, Path("a.mp4"), "pyav", "clip")
     landmarks = np.stack([points[:, indices, :2].mean(1) for indices in FIVE_POINTS], axis=1)
     crops = Frames(np.full((2, 32, 32, 3), 128, np.uint8))
@@ -107,8 +111,10 @@ def styled_clip(spec: LayerSpec, span: Span, frame_filter=FILTER, side=32, **sti
 
 
 def test_the_layer_filters_every_frame_and_pastes_each_face_on_its_own():
-    spec, nose = LayerSpec("replacement", "out"), (SIDE // 2 + SCALE // 2, SIDE // 2)
-    frames, wall = styled_clip(spec, Span()), filtered(GREY, FILTER)
+    spec = LayerSpec("replacement", "out")
+    nose = (SIDE // 2 + SCALE // 2, SIDE // 2)
+    frames = styled_clip(spec, Span())
+    wall = filtered(GREY, FILTER)
     first, faceless, last = frames.stream()
     assert abs(wall - GREY).min() > 10
     np.testing.assert_allclose(faceless, wall, atol=1)
@@ -124,9 +130,11 @@ def test_the_layer_filters_every_frame_and_pastes_each_face_on_its_own():
 
 @pytest.mark.parametrize(("side", "is_used"), [(256, False), (512, True)])
 def test_the_styles_own_sharpening_is_for_faces_above_256_px(side, is_used):
-    spec, filters = LayerSpec("replacement", "out"), (FILTER, replace(FILTER, sharpening=0))
+    spec = LayerSpec("replacement", "out")
+    filters = (FILTER, replace(FILTER, sharpening=0))
     full, none = (styled_clip(spec, Span(), frame_filter, side).take(2) for frame_filter in filters)
-    assert (full.min() < none.min()) == is_used and np.array_equal(full, none) != is_used
+    assert (full.min() < none.min()) == is_used
+    assert np.array_equal(full, none) != is_used
 
 
 @pytest.fixture(autouse=True)

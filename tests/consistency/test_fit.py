@@ -70,10 +70,12 @@ def test_interrupted_phase_resumes_to_the_same_result(tmp_path, finished, monkey
             run_phase(phase, tmp_path / "stopped")
         torch.rand(3)  # another process has other random numbers
         resumed = run_phase(phase, tmp_path / "stopped")
-    assert epochs == [0, 1, 2] and logged(resumed, "epoch") == [0, 2]
+    assert epochs == [0, 1, 2]
+    assert logged(resumed, "epoch") == [0, 2]
     check_equal(resumed, unbroken := run_phase(phase, finished))
     curves = [[point.get("train/loss") for point in load_curve(result.folder)] for result in (resumed, unbroken)]
-    assert curves[0] == curves[1] and len(curves[0]) == logged(unbroken, "step")[-1] + 1
+    assert curves[0] == curves[1]
+    assert len(curves[0]) == logged(unbroken, "step")[-1] + 1
     assert not list(tmp_path.rglob("*.ckpt"))
 
 
@@ -88,7 +90,8 @@ def test_a_phase_resumes_within_an_epoch_to_the_same_result(
     """An epoch has 12 steps."""
     monkeypatch.setattr("tempcons.networks.training.callbacks.SAVE_EVERY_S", 0)
     changes = {"pairs": "both", phase: PhaseSettings(1e-3, epochs, "cosine", kernel_lr=1e-2)}
-    unbroken, steps = run_phase(phase, finished, **changes), []
+    unbroken = run_phase(phase, finished, **changes)
+    steps = []
 
     def stop_once(self, trainer, *_):
         steps.append(trainer.global_step)
@@ -124,11 +127,13 @@ def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, finis
 
 @PHASES
 def test_phase_changes_the_result_and_lowers_the_loss(tmp_path, phase):
-    result, edited = run_phase(phase, tmp_path, alpha=1.0, phase1=PhaseSettings(0.5, 3)), tiny_edited()
+    result = run_phase(phase, tmp_path, alpha=1.0, phase1=PhaseSettings(0.5, 3))
+    edited = tiny_edited()
     before = trained_state(edited)
     assert any(not torch.equal(value, before[name]) for name, value in trained_state(result).items())
     losses = logged(result, "loss")
-    assert len(losses) == 3 and losses[-1] < losses[0]
+    assert len(losses) == 3
+    assert losses[-1] < losses[0]
     assert len(result.frames) == FRAMES
     for name in ("e_warp", "lpips", "sharpness"):
         assert len(logged(result, name)) == 3
@@ -140,12 +145,14 @@ def test_masks_of_a_few_frames_are_saved(tmp_path, domain):
     assert list(masks) == [40, 48]
     for mask in masks.values():
         assert (mask.difference is None) == (domain == "out")
-        assert (mask.visible == 1).all() and 0 <= mask.fused.min() <= mask.fused.max() <= 1
+        assert (mask.visible == 1).all()
+        assert 0 <= mask.fused.min() <= mask.fused.max() <= 1
 
 
 def test_phase_key_depends_only_on_settings_that_the_phase_uses(tmp_path):
     """A sweep over lambda_r runs phase 1 once."""
-    plain, recipe = small_context(tmp_path), tiny_recipe()
+    plain = small_context(tmp_path)
+    recipe = tiny_recipe()
     keys = {
         (name, phase): make_key(phase, CachedPhases.of(tiny_edited(), *fit).key(phase))
         for name, fit in {
@@ -163,10 +170,8 @@ def test_phase_key_depends_only_on_settings_that_the_phase_uses(tmp_path):
 
 @pytest.mark.slow
 def test_measuring_curves_and_gradients_changes_no_result(tmp_path):
-    recipe, edited = (
-        tiny_recipe(mapper="motion", phase1=PhaseSettings(1.0, 1), phase2=PhaseSettings(1e-3, 1)),
-        tiny_edited(),
-    )
+    recipe = tiny_recipe(mapper="motion", phase1=PhaseSettings(1.0, 1), phase2=PhaseSettings(1e-3, 1))
+    edited = tiny_edited()
     results = []
     for context in (small_context(tmp_path), small_context(tmp_path, metrics_every=1, log_gradients=True)):
         results.append(CachedPhases.of(edited, recipe, context).run("both")["phase2"])
@@ -193,7 +198,8 @@ def test_checkpointing_changes_no_result(tmp_path, finished):
 
 def test_checkpointing_saves_memory():
     def kept_bytes(checkpointing: bool) -> int:
-        generator, sizes = tiny_generator().requires_grad_(True), {}
+        generator = tiny_generator().requires_grad_(True)
+        sizes = {}
         generator.checkpointing = checkpointing
 
         def pack(tensor: Tensor) -> Tensor:
@@ -243,7 +249,8 @@ def test_a_users_callbacks_and_trainer_arguments_reach_the_phase(tmp_path, phase
     settings = {name: getattr(CPU, name) for name in vars(CPU).keys() - {"arguments", "callbacks", "root_dir"}}
     trainer = TrainerConfig.from_settings(settings | {"gradient_clip_val": 0.5, "max_epochs": 2}, callbacks)
     result = run_phase(phase, tmp_path, replace(trainer, root_dir=str(tmp_path / "run")))
-    assert logged(result, "clip") == [0.5, 0.5] and len(list((tmp_path / "run" / phase).rglob("*.ckpt"))) == 1
+    assert logged(result, "clip") == [0.5, 0.5]
+    assert len(list((tmp_path / "run" / phase).rglob("*.ckpt"))) == 1
     assert trainer.alone().cache_key() == CPU.cache_key() != trainer.cache_key(), "an inversion is reused"
 
 

@@ -19,8 +19,10 @@ STILL = panning(TOTAL, speed=0)
 
 
 def test_what_the_flow_loses_gets_steady_colours_and_no_fringe():
-    source, edit = STILL.copy(), (STILL * (0.9, 0.6, 0.5)).astype(np.uint8)
-    places, background = [(t, 20 + 24 * (t % 2), 30 + 24 * (t // 2 % 2)) for t in range(TOTAL)], edit.astype(int)
+    source = STILL.copy()
+    edit = (STILL * (0.9, 0.6, 0.5)).astype(np.uint8)
+    places = [(t, 20 + 24 * (t % 2), 30 + 24 * (t // 2 % 2)) for t in range(TOTAL)]
+    background = edit.astype(int)
     outside = np.ones(edit.shape[:3], np.uint8)
     for (t, y, x), colour in zip(places, np.random.default_rng(0).integers(150, 250, (TOTAL, 3)).tolist(), strict=True):
         cv2.circle(source[t], (x, y), 9, (250, 20, 20), -1)
@@ -33,8 +35,10 @@ def test_what_the_flow_loses_gets_steady_colours_and_no_fringe():
 
 
 def test_a_caption_is_not_matched_by_appearance():
-    source, edit = STILL.copy(), STILL.copy()
-    source[:, :24, :40], edit[:, :24, :40] = (250, 20, 20), np.random.default_rng(0).integers(90, 200, (TOTAL, 1, 1, 3))
+    source = STILL.copy()
+    edit = STILL.copy()
+    source[:, :24, :40] = (250, 20, 20)
+    edit[:, :24, :40] = np.random.default_rng(0).integers(90, 200, (TOTAL, 1, 1, 3))
     edit[5:11, 44:60, 64:104] = 0
     assert np.abs(tempcons.steady(source, edit) - edit.astype(int))[:, 46:58, 66:102].mean((1, 2, 3)).max() < 10
 
@@ -50,7 +54,8 @@ def test_a_rare_colour_is_not_mixed_into_the_common_one():
 def test_two_versions_of_a_thing_are_never_shown_together():
     edit = STILL[:9].copy()
     edit[:5, 20:44, 40:72:5] = 0  # seams that only the first version has
-    videos, zeros = Videos.of(edit, STILL[:9]), np.zeros((64, 112), np.float32)
+    videos = Videos.of(edit, STILL[:9])
+    zeros = np.zeros((64, 112), np.float32)
     scene = SceneFrames(videos, survey_scene(videos, range(9)), np.s_[:, :], np.ones((9, 3)), window=9, threads=1)
     ends = [
         Reference(t, None, scene.edit(t), usable=1 - zeros, flicker=zeros, unrest=0, grain=zeros, noise=None)

@@ -50,7 +50,8 @@ def warp(image: Tensor, flow: Tensor) -> tuple[Tensor, Tensor]:
 
 def shared_terms(images: Tensor, inputs: Tensor | None) -> tuple[Tensor, Tensor, Tensor]:
     """Return L_photo (Eq. 1), L_eps and L_M (Eq. 6) of the anchor and frame i. Sums over pixels are means."""
-    distance, images = their_lpips(spatial=True), images.clamp(-1, 1).split(1)
+    distance = their_lpips(spatial=True)
+    images = images.clamp(-1, 1).split(1)
     flows = ColourFlow().pair(*images)
     photo = eps = outside = torch.zeros(())
     for this, other in ((0, 1), (1, 0)):
@@ -69,7 +70,8 @@ def shared_terms(images: Tensor, inputs: Tensor | None) -> tuple[Tensor, Tensor,
 
 def losses(number: int, domain: str, **changes) -> tuple[dict[str, float], dict[str, float]]:
     """Return the weighted terms of a training step of phase 1 or 2, and those of the paper's equation."""
-    recipe, edited = replace(compose("recipe=paper_literal", EDITS[domain]).recipe, **changes), tiny_edited(domain)
+    recipe = replace(compose("recipe=paper_literal", EDITS[domain]).recipe, **changes)
+    edited = tiny_edited(domain)
     batch = next(iter(AnchorPairDataModule(edited, edited.codes).train_dataloader()))
     batch["unoccluded"] = (torch.arange(SIZE) > 8).float().expand(1, 2, 1, SIZE, SIZE)  # as if an eye closed
     codes, original = batch["codes"][0], edited.generator
@@ -103,7 +105,8 @@ def losses(number: int, domain: str, **changes) -> tuple[dict[str, float], dict[
 @pytest.mark.parametrize(("number", "changes"), [(1, {}), (1, {"fixed_anchor": False}), (2, {})])
 def test_the_loss_is_the_papers(number, domain, changes):
     terms, expected = losses(number, domain, **changes)
-    assert terms == pytest.approx(expected, rel=1e-3) and min(expected.values()) > 0
+    assert terms == pytest.approx(expected, rel=1e-3)
+    assert min(expected.values()) > 0
 
 
 @pytest.mark.parametrize("name", ADDITIONS)
@@ -114,7 +117,8 @@ def test_each_addition_would_be_noticed(name):
 
 @pytest.mark.parametrize("edit", EDITS.values())
 def test_the_preset_is_the_papers_recipe_without_additions_and_calibration(edit):
-    literal, paper = compose("recipe=paper_literal", edit).recipe, compose("family=ffhq", edit).recipe
+    literal = compose("recipe=paper_literal", edit).recipe
+    paper = compose("family=ffhq", edit).recipe
     phases = {name: replace(getattr(literal, name), warm_up=0.05) for name in ("phase1", "phase2")}
     assert replace(literal, recipe="paper", **phases, **ADDITIONS) == paper
     assert literal.phase1.warm_up == literal.phase2.warm_up == 0
@@ -130,6 +134,7 @@ def test_only_the_literal_recipe_starts_at_its_full_learning_rate(recipe, first_
 
 def test_only_in_domain_edits_get_stitch_tuning():
     inside, outside = (compose("family=ffhq", "recipe=paper_literal", edit).stitch for edit in EDITS.values())
-    assert inside == compose("stitch=tuned").stitch and outside == compose("stitch=feather").stitch
+    assert inside == compose("stitch=tuned").stitch
+    assert outside == compose("stitch=feather").stitch
     with pytest.raises(ConfigError, match="set stitch=feather"):  # before any work
         compose("recipe=paper_literal", "edit=[smile,nada_elf]")

@@ -15,7 +15,8 @@ def rows(*values: list[float]) -> Tensor:
 
 
 def test_masked_mean_is_computed_per_sample():
-    values, mask = rows([1, 3], [10, 20]), rows([1, 0], [0.5, 0.5])
+    values = rows([1, 3], [10, 20])
+    mask = rows([1, 0], [0.5, 0.5])
     assert losses.masked_mean(values, mask).item() == pytest.approx((1 + 15) / 2)
     assert losses.masked_mean(values, torch.zeros_like(mask)).item() == 0
 
@@ -39,12 +40,14 @@ def test_fused_mask_out_of_domain_is_visibility():
 
 
 def test_photometric_loss_sums_both_directions():
-    distance, mask = rows([1, 2], [4, 8]), rows([1, 1], [0, 0.5])
+    distance = rows([1, 2], [4, 8])
+    mask = rows([1, 1], [0, 0.5])
     assert losses.photometric_loss(distance, mask).item() == pytest.approx(1.5 + 8)
 
 
 def test_cycle_loss_is_weighted_by_visibility():
-    error, visible = rows([2, 4], [1, 1]), rows([1, 0.5], [1, 1])
+    error = rows([2, 4], [1, 1])
+    visible = rows([1, 0.5], [1, 1])
     assert losses.cycle_loss(error, visible).item() == pytest.approx((2 + 2) / 1.5 + 1)
 
 
@@ -57,13 +60,15 @@ def test_cycle_loss_cannot_be_lowered_by_hiding_pixels():
 
 
 def test_code_update_and_residual_loss():
-    codes, residual = torch.ones(2, 1, 2), torch.tensor([[[1.0, -2.0]], [[0.0, 3.0]]])
+    codes = torch.ones(2, 1, 2)
+    residual = torch.tensor([[[1.0, -2.0]], [[0.0, 3.0]]])
     assert losses.update_codes(codes, residual, 0.1).flatten().tolist() == pytest.approx([1.1, 0.8, 1, 1.3])
     assert losses.residual_loss(residual).item() == pytest.approx((1 + 2) / 2 + 3 / 2)
 
 
 @pytest.mark.parametrize("power", [1, 4])
 def test_outside_mask_loss(power):
-    distance, difference = rows([0.4, 0.8], [7, 0.2]), rows([0.5, 0], [1, 0])
+    distance = rows([0.4, 0.8], [7, 0.2])
+    difference = rows([0.5, 0], [1, 0])
     expected = (0.5**power * 0.4 + 0.8) / (0.5**power + 1) + 0.2
     assert losses.outside_mask_loss(distance, difference, power).item() == pytest.approx(expected)

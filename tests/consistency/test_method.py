@@ -51,8 +51,10 @@ def normal(count, random):
 
 def test_flicker_goes_motion_stays_and_the_callers_module_is_untouched(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    generator, codes = Ball(), rolling()
-    before, given = state_copy(generator), codes.clone()
+    generator = Ball()
+    codes = rolling()
+    before = state_copy(generator)
+    given = codes.clone()
     settings = "phase1.steps=20", "phase2.steps=4", "target_data=1"  # The last one keeps more of the motion.
     # Without a source, the seed decides how much motion stays.
     steady_codes = torch.stack([codes[:, 0], codes[:, 1].mean(0).expand(FRAMES, 3)], dim=1)
@@ -61,15 +63,21 @@ def test_flicker_goes_motion_stays_and_the_callers_module_is_untouched(tmp_path,
     assert result.codes[:, 1].std(0).mean() < 0.7 * codes[:, 1].std(0).mean()
     assert result.codes[-1, 0, 0] - result.codes[0, 0, 0] > 0.6
     assert result.metrics["e_warp"] < 0.7 * result.metrics["direct/e_warp"]
-    assert result.frames.shape == (FRAMES, 3, HEIGHT, WIDTH) and isinstance(result.generator, Ball)
+    assert result.frames.shape == (FRAMES, 3, HEIGHT, WIDTH)
+    assert isinstance(result.generator, Ball)
     torch.testing.assert_close(result.frames, result.generator(result.codes).clamp(-1, 1))
-    assert not same_state(result.generator, before) and same_state(generator, before) and torch.equal(codes, given)
-    assert generator.training and generator.texture.requires_grad and generator.texture.grad is None
+    assert not same_state(result.generator, before)
+    assert same_state(generator, before)
+    assert torch.equal(codes, given)
+    assert generator.training
+    assert generator.texture.requires_grad
+    assert generator.texture.grad is None
     assert not list(tmp_path.iterdir())
 
 
 def test_source_frames_make_it_in_domain_and_a_logger_gets_the_curves(tmp_path):
-    generator, codes = Ball().eval(), rolling()
+    generator = Ball().eval()
+    codes = rolling()
     settings = "recipe=paper", "phase1.epochs=1", "phase2.epochs=1", "flow=dis", "logger=csv", f"output.root={tmp_path}"
     with torch.no_grad():
         result = tempcons.make_consistent(generator, codes, *settings, source=generator(codes).clamp(-1, 1))
@@ -80,14 +88,16 @@ def test_source_frames_make_it_in_domain_and_a_logger_gets_the_curves(tmp_path):
 
 def test_a_generator_without_weights_gets_phase_1(caplog):
     result = tempcons.make_consistent(Ball(has_weights=False), codes := rolling(), *SHORT)
-    assert "phase 2 is skipped" in caplog.text and "phase2/e_warp" not in result.metrics
+    assert "phase 2 is skipped" in caplog.text
+    assert "phase2/e_warp" not in result.metrics
     assert not torch.equal(result.codes, codes)
 
 
 def test_one_of_our_generators_is_taken_as_it_is():
     generator = tiny_generator()
     result = tempcons.make_consistent(generator, tiny_codes(generator), *SHORT)
-    assert type(result.generator) is type(generator) and not same_state(result.generator, state_copy(generator))
+    assert type(result.generator) is type(generator)
+    assert not same_state(result.generator, state_copy(generator))
 
 
 @pytest.mark.gpu
@@ -102,14 +112,17 @@ def test_normalised_weights_and_codes_on_a_gpu():
 
 
 def test_the_modules_train_under_a_users_trainer():
-    generator, codes = Ball(), rolling()
+    generator = Ball()
+    codes = rolling()
     phases = tempcons.prepare_phases(generator, codes, "flow=dis")
-    phase1, phase2 = phases.latent_phase(), phases.generator_phase()
+    phase1 = phases.latent_phase()
+    phase2 = phases.generator_phase()
     options = {"max_steps": 3, "logger": False, "enable_checkpointing": False, "accelerator": "cpu"}
     pl.Trainer(**options).fit(phase1, phases.pairs())
     refined = phase1.refine(codes)
     pl.Trainer(**options).fit(phase2, phases.pairs(refined))
-    assert not torch.equal(refined, codes) and not same_state(phase2.generator.module, state_copy(generator))
+    assert not torch.equal(refined, codes)
+    assert not same_state(phase2.generator.module, state_copy(generator))
 
 
 class Rescaled(Ball):

@@ -23,7 +23,8 @@ SHORT = ("phase1.steps=1", "phase1.epochs=1", "phase2.steps=2", "flow=dis", "min
 class Decoder(nn.Module):
     def __init__(self, finish=torch.clone):
         super().__init__()
-        self.mix, self.finish = nn.Conv2d(3, 3, 1, bias=False), finish
+        self.mix = nn.Conv2d(3, 3, 1, bias=False)
+        self.finish = finish
         nn.init.dirac_(self.mix.weight)
 
     def decode(self, codes):
@@ -116,9 +117,11 @@ def test_a_full_gpu_is_one_error_that_names_checkpointing(codes):
 
 def test_a_compiled_module_is_tuned_as_a_copy_and_loads_with_the_plain_one(codes, tmp_path):
     decoder = Decoder()
-    decoder.decode, decoder.mix = torch.compile(decoder.decode), torch.compile(decoder.mix)
+    decoder.decode = torch.compile(decoder.decode)
+    decoder.mix = torch.compile(decoder.mix)
     result = tempcons.make_consistent(compiled := torch.compile(decoder), codes, *SHORT, "phase=generator")
-    assert decoder.mix.weight.grad is None and decoder.mix.weight.equal(Decoder().mix.weight)
+    assert decoder.mix.weight.grad is None
+    assert decoder.mix.weight.equal(Decoder().mix.weight)
     assert not torch.allclose(result.frames, Decoder()(codes), atol=1e-5)
     result.save(tmp_path)
     assert all(tempcons.load(tmp_path, module).frames.equal(result.frames) for module in (Decoder(), compiled))
@@ -128,7 +131,9 @@ def test_a_scripted_module_is_tuned_as_a_copy_and_its_frozen_weights_stay(codes)
     script = torch.jit.script(nn.Conv2d(3, 3, 1))
     script.bias.requires_grad_(False)
     tuned = tempcons.make_consistent(script, codes, *SHORT, "phase=generator").generator
-    assert script.weight.grad is None and not tuned.weight.equal(script.weight) and tuned.bias.equal(script.bias)
+    assert script.weight.grad is None
+    assert not tuned.weight.equal(script.weight)
+    assert tuned.bias.equal(script.bias)
 
 
 class FixedNoise(Decoder):

@@ -73,7 +73,8 @@ def test_a_large_lag_gives_a_small_warp_that_still_removes_the_wobble():
 
 def test_the_warp_reads_nothing_beyond_the_border():
     sideways = flows_px(swaying(0 * SWAY), swaying(SWAY))[:, 0].abs()
-    assert sideways[..., [0, -1]].max() < 0.01 and sideways[..., 4].mean() > 1
+    assert sideways[..., [0, -1]].max() < 0.01
+    assert sideways[..., 4].mean() > 1
 
 
 def test_no_motion_is_fitted_across_a_cut():
@@ -82,12 +83,15 @@ def test_no_motion_is_fitted_across_a_cut():
 
 
 def test_an_in_domain_edit_follows_the_lips_but_does_not_bend_around_the_eyes():
-    still, source, moving = swaying(0 * SWAY), swaying(0 * SWAY).array.copy(), swaying(SWAY).array
+    still = swaying(0 * SWAY)
+    source = swaying(0 * SWAY).array.copy()
+    moving = swaying(SWAY).array
     for part in np.s_[:, 68:86, 84:110], np.s_[:, 68:86, 146:172], np.s_[:, 194:216, 104:152]:
         source[part] = moving[part]
     style, glasses = (flows_px(still, Frames(source), masks=face_masks(), domain=kind).abs() for kind in ("out", "in"))
     around_eyes, lips = np.s_[..., 14:25, 18:46], np.s_[..., 50:53, 29:35]
-    assert style[around_eyes].max() > 1 and glasses[around_eyes].max() < 0.2
+    assert style[around_eyes].max() > 1
+    assert glasses[around_eyes].max() < 0.2
     assert glasses[lips].max() > 1
 
 
@@ -99,7 +103,9 @@ def test_a_shift_by_half_a_pixel_keeps_the_sharpness():
 
 
 def test_a_window_has_the_pixels_of_the_warped_image():
-    images, flows, window = swaying([0]).images(), 0.02 * torch.randn(1, 2, 4, 4), (slice(90, 140), slice(0, 50))
+    images = swaying([0]).images()
+    flows = 0.02 * torch.randn(1, 2, 4, 4)
+    window = (slice(90, 140), slice(0, 50))
     part = render_warped(lambda *inner: images[(..., *inner)], flows, window, (256, 256))
     torch.testing.assert_close(part, warp_images(images, flows)[(..., *window)], atol=1e-3, rtol=0)
 
@@ -107,7 +113,8 @@ def test_a_window_has_the_pixels_of_the_warped_image():
 def test_the_generator_of_an_earlier_result_still_warps_its_images(tmp_path):
     generator = tiny_mobile()
     generator.motion = 0.02 * torch.randn(3, 2, 4, 4)
-    codes, window = tiny_codes(generator), (slice(12, 20), slice(0, 9))
+    codes = tiny_codes(generator)
+    window = (slice(12, 20), slice(0, 9))
     images = generator.synthesis(codes)
     assert not torch.allclose(images, tiny_mobile().synthesis(codes), atol=0.01)
     torch.testing.assert_close(generator.render_window(codes, *window), images[(..., *window)], atol=1e-4, rtol=0)
@@ -128,7 +135,9 @@ def test_calm_codes_lose_the_flicker_and_keep_a_blink(has_masks, window):
     videos = (Frames(frames.astype(np.uint8)) for frames in (edit, source))
     video = video_of(*videos, codes=codes, masks=face_masks() if has_masks else None, window=window)
     brightness, closed = (codes + calm_residuals(video))[:, 0].T
-    assert brightness.diff().abs().mean() < 0.2 and closed[7] > 0.9 and closed[[6, 8]].abs().max() < 0.1
+    assert brightness.diff().abs().mean() < 0.2
+    assert closed[7] > 0.9
+    assert closed[[6, 8]].abs().max() < 0.1
 
 
 class Shifting(nn.Module):
@@ -160,24 +169,31 @@ def test_a_users_module_gets_the_moved_video_and_loads_it_again(tmp_path):
     measured = result._origin.last.frames.take(slice(None))[:, :96, :144]
     assert np.abs(to_frames(result.moved_frames).astype(int) - measured).mean() < 1
     loaded = tempcons.load(result.save(tmp_path / "result"), Shifting())
-    assert loaded.moved_frames.equal(result.moved_frames) and (tmp_path / "result" / "moved.mp4").is_file()
+    assert loaded.moved_frames.equal(result.moved_frames)
+    assert (tmp_path / "result" / "moved.mp4").is_file()
 
 
 @pytest.mark.parametrize(("settings", "has_source"), [(["residual_motion=0"], True), ([], False)])
 def test_without_the_step_the_moved_frames_are_the_frames(settings, has_source):
     source = swaying(SWAY[:3]).images()[..., :96, :144] if has_source else None
     result = tempcons.make_consistent(Shifting(), LAGGING[:3], *QUICK, *settings, source=source)
-    assert result.moved_frames is result.frames and result.flows is None and "moved/e_warp" not in result.metrics
+    assert result.moved_frames is result.frames
+    assert result.flows is None
+    assert "moved/e_warp" not in result.metrics
 
 
 def test_only_a_video_that_can_be_moved_is_calmed_and_a_setting_of_the_unused_target_is_named(caplog):
     source = swaying(SWAY[:3]).images()[..., :96, :144]
     phases = tempcons.prepare_phases(Shifting(), LAGGING[:3], *QUICK, "target_anchor=3", source=source)
-    assert phases.is_calm and phases.target is None and "target_anchor has no effect" in caplog.text
+    assert phases.is_calm
+    assert phases.target is None
+    assert "target_anchor has no effect" in caplog.text
     assert phases.target_for(phases.video.codes) is phases.video.frames
     for fields in {"has_gaps": True}, {"aligned": None}:
         other = replace(phases, video=replace(phases.video, **fields))
-        assert not other.is_calm and not other.restores_motion and other.target is not None
+        assert not other.is_calm
+        assert not other.restores_motion
+        assert other.target is not None
 
 
 @pytest.mark.parametrize(

@@ -49,7 +49,8 @@ def test_a_step_copies_nothing_to_the_gpu_but_its_batch():
         def on_train_batch_end(self, *_):
             uploads[-1].__exit__(None, None, None)
 
-    edited, networks = replace(tiny_edited(), generator=tiny_mobile()), replace(small_family(), device=GPU)
+    edited = replace(tiny_edited(), generator=tiny_mobile())
+    networks = replace(small_family(), device=GPU)
     recipe = tiny_recipe(lambda_r=0.0, lambda_sharp=1.0)  # L_r samples its codes on the CPU, to be the same everywhere
     with a_gpu():
         phases = Phases(
@@ -63,14 +64,16 @@ def test_a_step_copies_nothing_to_the_gpu_but_its_batch():
 
 @pytest.mark.gpu
 def test_opencvs_flow_is_measured_in_threads_next_to_a_gpu(monkeypatch):
-    edited, threads = tiny_edited(), set()
+    edited = tiny_edited()
+    threads = set()
 
     class Watched(DISFlow):
         def pair(self, a, b):
             threads.add(threading.get_ident())
             return super().pair(a, b)
 
-    flows, video = [Watched(), pretrained_raft("flow", 1), FarnebackFlow()], edited.aligned
+    flows = [Watched(), pretrained_raft("flow", 1), FarnebackFlow()]
+    video = edited.aligned
     evaluator = Evaluator(edited.frames, flows, tiny_lpips(), 0, source=edited.aligned)
     on_cpu = evaluator.measure(video).summary
     monkeypatch.setattr(torch, "get_num_threads", lambda: 2)
@@ -78,14 +81,17 @@ def test_opencvs_flow_is_measured_in_threads_next_to_a_gpu(monkeypatch):
     threads.clear()
     with a_gpu():
         on_gpu = replace(evaluator, source_flows={}).to(GPU).measure(video).summary
-    assert threads and threading.get_ident() not in threads
+    assert threads
+    assert threading.get_ident() not in threads
     for name, values in on_cpu.pop("second_flow").items():
         assert on_gpu["second_flow"][name] == pytest.approx(values, rel=1e-2)
-    assert {name: on_gpu[name] for name in on_cpu} == pytest.approx(on_cpu, rel=1e-3) and None not in on_cpu.values()
+    assert {name: on_gpu[name] for name in on_cpu} == pytest.approx(on_cpu, rel=1e-3)
+    assert None not in on_cpu.values()
 
 
 def phases_on(devices: int, *settings: str) -> Phases:
-    recipe, trainer = compose("edit=nada_sketch", *settings).recipe, replace(CPU, devices=devices)
+    recipe = compose("edit=nada_sketch", *settings).recipe
+    trainer = replace(CPU, devices=devices)
     return Phases(video=tiny_edited("out"), recipe=recipe, networks=small_family(), trainer=trainer)
 
 
@@ -100,7 +106,8 @@ def test_devices_divide_a_budgets_steps_but_not_those_that_a_user_sets(devices, 
 
 def test_only_divided_steps_get_larger_learning_rates():
     alone, shared = (phases_on(devices, "phase1.steps=5").generator_phase().recipe for devices in (1, 4))
-    assert alone == compose("edit=nada_sketch", "phase1.steps=5").recipe and shared.phase1 == alone.phase1
+    assert alone == compose("edit=nada_sketch", "phase1.steps=5").recipe
+    assert shared.phase1 == alone.phase1
     assert (shared.phase2.lr, shared.phase2.kernel_lr, shared.phase2.noise_lr) == pytest.approx((2e-3, 0.024, 0.03))
     assert shared.weight_decay == 2 * alone.weight_decay
 
@@ -108,7 +115,8 @@ def test_only_divided_steps_get_larger_learning_rates():
 def test_each_device_samples_its_own_codes_and_patches():
     sampled, patches = [], []
     phases = phases_on(2, "lambda_target=0")
-    module, [batch, *_] = phases.generator_phase(), phases.pairs(validates=False).train_dataloader()
+    module = phases.generator_phase()
+    [batch, *_] = phases.pairs(validates=False).train_dataloader()
     module.flow_masks.size, sample = 4 * SIZE, module.sample_codes  # large enough for patches
     module.sample_codes = lambda *arguments: sampled.append(sample(*arguments)) or sampled[-1]
     for step, rank in ((0, 0), (0, 1), (1, 0), (1, 1)):
@@ -127,7 +135,8 @@ def test_rare_frames_meet_the_patches_at_the_centre_on_every_device():
 
 @pytest.mark.gpu
 def test_the_parent_leaves_the_gpu_to_the_processes_that_train(monkeypatch, tmp_path):
-    phases, devices = phases_on(2, "lambda_target=0"), []
+    phases = phases_on(2, "lambda_target=0")
+    devices = []
     with a_gpu():
         networks = phases.networks = replace(phases.networks, flow=pretrained_raft("flow", 1), device=GPU)
         networks.to_device()
@@ -136,7 +145,8 @@ def test_the_parent_leaves_the_gpu_to_the_processes_that_train(monkeypatch, tmp_
         monkeypatch.setattr(torch.cuda, "empty_cache", lambda: devices.extend(w.device.type for w in weights()))
         monkeypatch.setattr("tempcons.consistency.driver.fit", lambda *_, **__: devices.append("fit"))
         phases.fit(module, phases.video.codes, tmp_path)
-    assert set(devices[:-1]) == {"cpu"} and devices[-1] == "fit"
+    assert set(devices[:-1]) == {"cpu"}
+    assert devices[-1] == "fit"
 
 
 @pytest.mark.parametrize(("has_nccl", "backend"), [(True, None), (False, "gloo")])

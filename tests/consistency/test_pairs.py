@@ -30,7 +30,8 @@ def test_windows_of_a_long_scene_overlap_and_their_anchors_are_paired():
     windows = anchor_windows([range(11)], 4, None)
     assert [w.frames for w in windows] == [range(a, a + 4) for a in (0, 2, 4, 6, 7)]
     pairs = anchor_pairs(windows)
-    assert {(1, 3), (3, 5), (5, 7), (7, 8)} <= set(pairs) and len(pairs) == len(set(pairs))
+    assert {(1, 3), (3, 5), (5, 7), (7, 8)} <= set(pairs)
+    assert len(pairs) == len(set(pairs))
 
 
 @pytest.mark.parametrize("length", [2, 3, 7, 100])

@@ -32,15 +32,18 @@ def test_any_six_steps_cover_the_crop(first):
     visits = torch.zeros(SIZE, SIZE)
     for step in range(first, first + 6):
         TrainingPatch.at_step(step, 0.5, SIZE).crop(visits).add_(1)
-    assert visits.sum() == 6 * 64**2 and visits.min() > 0
+    assert visits.sum() == 6 * 64**2
+    assert visits.min() > 0
 
 
 @pytest.mark.parametrize("fraction", [0.5, 0.625, 0.9, 1.0])
 def test_every_third_patch_has_eyes_and_mouth(fraction):
     for step in range(2, 40, 3):
         rows, columns = TrainingPatch.at_step(step, fraction, SIZE).window(SIZE)
-        assert 0 <= rows.start <= 0.4 * SIZE and 0.85 * SIZE <= rows.stop <= SIZE
-        assert 0 <= columns.start <= 0.3 * SIZE and 0.7 * SIZE <= columns.stop <= SIZE
+        assert 0 <= rows.start <= 0.4 * SIZE
+        assert 0.85 * SIZE <= rows.stop <= SIZE
+        assert 0 <= columns.start <= 0.3 * SIZE
+        assert 0.7 * SIZE <= columns.stop <= SIZE
 
 
 def test_a_patch_is_large_enough_for_the_flow():
@@ -50,14 +53,16 @@ def test_a_patch_is_large_enough_for_the_flow():
 
 @pytest.mark.parametrize("noise", ["const", "none"])
 def test_a_patch_has_the_pixels_of_the_image(generator, noise):
-    codes, patch = tiny_codes(generator, 2), TrainingPatch(5, 0, 10)
+    codes = tiny_codes(generator, 2)
+    patch = TrainingPatch(5, 0, 10)
     rendered = generator.render_window(codes, *patch.window(SIZE), noise=noise)
     torch.testing.assert_close(rendered, patch.crop(generator.synthesis(codes, noise)))
 
 
 @pytest.mark.parametrize("step", range(5))
 def test_a_patch_has_the_gradients_of_that_part_of_the_image(generator, step):
-    codes, patch = tiny_codes(generator, 2).requires_grad_(True), TrainingPatch.at_step(step, 0.5, SIZE)
+    codes = tiny_codes(generator, 2).requires_grad_(True)
+    patch = TrainingPatch.at_step(step, 0.5, SIZE)
     images = generator.render_window(codes, *patch.window(SIZE)), patch.crop(generator.synthesis(codes))
     torch.testing.assert_close(*(torch.autograd.grad(image.square().mean(), codes) for image in images))
 
@@ -70,8 +75,10 @@ def test_a_step_compares_its_patch_with_the_same_part_of_the_target(generator, n
         phase = LatentMLPPhase(generator, LevelsMapper(STYLE_DIM, 12, init="zero"), tiny_lpips(), recipe)
     else:
         phase = GeneratorTunePhase(generator, sample_codes, 0.0, tiny_lpips(), replace(recipe, lambda_r=0.0), False)
-    phase.flow_masks, phase.log_dict = FlowMaskCallback(ZeroFlow(), SIZE, recipe), lambda *_, **__: None
-    codes, patch = tiny_codes(generator, 2), TrainingPatch.at_step(1, 0.5, SIZE)
+    phase.flow_masks = FlowMaskCallback(ZeroFlow(), SIZE, recipe)
+    phase.log_dict = lambda *_, **__: None
+    codes = tiny_codes(generator, 2)
+    patch = TrainingPatch.at_step(1, 0.5, SIZE)
     direct = generator.synthesis(codes).clamp(-1, 1)
     target = -direct
     patch.crop(target).neg_()  # equal to the frames within the patch of step 1 only
@@ -80,7 +87,8 @@ def test_a_step_compares_its_patch_with_the_same_part_of_the_target(generator, n
         phase.trainer = SimpleNamespace(world_size=1, global_rank=0, global_step=step, current_epoch=0)
         phase.training_step({"codes": codes[None], "direct": direct[None], "target": target[None]}, step)
         losses.append(phase.loss_terms["target"].item())
-    assert losses[0] < 1e-4 and losses[1] > 1e-2
+    assert losses[0] < 1e-4
+    assert losses[1] > 1e-2
 
 
 @pytest.mark.parametrize("fraction", [0.0, 1.5])
@@ -92,7 +100,8 @@ def test_an_impossible_patch_is_refused(fraction):
 def test_the_lazy_regularisation_sees_the_entire_crop(generator):
     recipe = tiny_recipe(regularise_every=4, phase2=replace(tiny_recipe().phase2, patch=0.5))
     phase = GeneratorTunePhase(generator, sample_codes, 0.0, tiny_lpips(), recipe, False)
-    phase.flow_masks, visits = FlowMaskCallback(ZeroFlow(), SIZE, recipe), torch.zeros(SIZE, SIZE)
+    phase.flow_masks = FlowMaskCallback(ZeroFlow(), SIZE, recipe)
+    visits = torch.zeros(SIZE, SIZE)
     phase.local_regularisation = lambda codes, patch: patch.crop(visits).add_(1).sum()
     for step in range(24):
         phase.trainer = SimpleNamespace(world_size=1, global_rank=0, global_step=step)

@@ -47,7 +47,8 @@ class ColourFlow:
 
 def make_phase(kind: str, domain: Domain, recipe: Recipe) -> tuple[Any, Batch]:
     """Return a phase that can run steps without a trainer, and a batch for it."""
-    edited, phase = tiny_edited(domain), None
+    edited = tiny_edited(domain)
+    phase = None
     torch.manual_seed(2)
     if kind == "latent":
         phase = LatentMLPPhase(edited.generator, LevelsMapper(16, 8, init="random"), LPIPS, recipe)
@@ -125,7 +126,8 @@ def test_phase_2_minimises_eq_5_and_8(domain):
     distance = LPIPS(new.clamp(-1, 1), old.clamp(-1, 1)) + (new.clamp(-1, 1) - old.clamp(-1, 1)).abs().mean()
     r = 0.1 * (distance.mean() + (new - old).square().mean())
     expected = terms["photo"] + 10 * terms["eps"] + 200 * r + 7.5 * terms["m"]
-    assert r > 0 and (terms["m"] > 0) == (domain == "in")
+    assert r > 0
+    assert (terms["m"] > 0) == (domain == "in")
     assert phase.training_step(batch, 0).item() == pytest.approx(expected.item(), rel=1e-4)
     assert ("loss/m" in phase.logged) == (domain == "in")
 
@@ -226,7 +228,8 @@ def test_masks_have_gradients_unless_detached():
         callback = FlowMaskCallback(ColourFlow(), SIZE, tiny_recipe(detach_masks=detached))
         result = callback(RenderedPair(images, SIZE, LPIPS), inputs)
         assert result.mask.requires_grad is not detached
-        assert result.error.requires_grad and result.warped.requires_grad
+        assert result.error.requires_grad
+        assert result.warped.requires_grad
 
 
 def test_flow_is_computed_at_its_own_resolution():
@@ -234,7 +237,8 @@ def test_flow_is_computed_at_its_own_resolution():
     pair = RenderedPair(images, SIZE, LPIPS)
     torch.testing.assert_close(pair.small, nn.functional.avg_pool2d(images, 2))
     result = FlowMaskCallback(ZeroFlow(), SIZE, tiny_recipe())(pair, images.flip(3))
-    assert result.mask.shape[-1] == SIZE and result.difference is not None
+    assert result.mask.shape[-1] == SIZE
+    assert result.difference is not None
     assert result.difference.shape[-1] == 2 * SIZE
 
 
@@ -252,7 +256,8 @@ def tune(generator, recipe, folder):
 
 
 def test_more_lambda_r_moves_the_weights_less_under_muon(tmp_path):
-    generator, distances = tiny_generator(), []
+    generator = tiny_generator()
+    distances = []
     for lambda_r in 20.0, 200.0, 2000.0:
         recipe = tiny_recipe(lambda_r=lambda_r, weight_decay=1e-3, phase2=PhaseSettings(1e-3, 3, kernel_lr=0.02))
         tuned = tune(generator, recipe, tmp_path / str(lambda_r))

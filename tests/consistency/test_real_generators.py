@@ -34,7 +34,8 @@ class Decoder(nn.Module):
 
     def __init__(self) -> None:
         super().__init__()
-        self.first, self.last = nn.Conv2d(4, 8, 1), nn.Conv2d(8, 3, 1)
+        self.first = nn.Conv2d(4, 8, 1)
+        self.last = nn.Conv2d(8, 3, 1)
         self.blocks = nn.ModuleList(Residual() for _ in range(3))
         self.encoder = nn.Conv2d(3, 4, 1)  # unused, as an autoencoder's is in decoding
 
@@ -52,17 +53,20 @@ def flickering(shape=SHAPE):
 
 
 def test_phase_1_corrects_each_place_of_spatial_codes():
-    decoder, (still, latents) = Decoder(), flickering()
+    decoder = Decoder()
+    still, latents = flickering()
     source = decoder(still).sample.detach()
     settings = "phase=latent", "mapper_init=zero", "flow=dis"
     result = tempcons.make_consistent(decoder, latents, *settings, source=source)
-    assert result.codes.shape == latents.shape and result.frames.shape == source.shape
+    assert result.codes.shape == latents.shape
+    assert result.frames.shape == source.shape
     torch.testing.assert_close(result.frames, decoder(result.codes).sample)
     before, after = (
         F.avg_pool2d(video.std(0).mean(0, keepdim=True), 16) for video in (decoder(latents).sample, result.frames)
     )
     assert (after < 0.8 * before).all()
-    assert result.metrics["e_warp_reduction"] > 50 and result.metrics["sharpness"] >= 0.9
+    assert result.metrics["e_warp_reduction"] > 50
+    assert result.metrics["sharpness"] >= 0.9
 
 
 def test_phase_1_removes_smooth_blotches_from_a_fine_texture_that_moves():
@@ -72,7 +76,8 @@ def test_phase_1_removes_smooth_blotches_from_a_fine_texture_that_moves():
     settings = "phase=latent", "flow=dis"
     result = tempcons.make_consistent(nn.PixelShuffle(2), F.pixel_unshuffle(edit, 2), *settings, source=source)
     before, after = (F.mse_loss(video[1:, ..., :-2], video[:-1, ..., 2:]) for video in (edit, result.frames))
-    assert after < 0.25 * before and result.metrics["sharpness"] >= 0.9  # target_pixels=0 leaves half
+    assert after < 0.25 * before  # target_pixels=0 leaves half
+    assert result.metrics["sharpness"] >= 0.9
 
 
 @pytest.mark.parametrize("mapper", ["frames", "motion", "levels"])
@@ -94,14 +99,16 @@ def test_codes_of_any_shape_come_back_in_it(shape):
     codes = flickering(shape)[1]
     layers = nn.Flatten(), nn.Linear(codes[0].numel(), 3 * 8 * 8), nn.Tanh(), nn.Unflatten(1, (3, 8, 8))
     result = tempcons.make_consistent(nn.Sequential(*layers), codes, *SHORT, "min_sharpness=0")
-    assert result.codes.shape == codes.shape and not torch.equal(result.codes, codes)
+    assert result.codes.shape == codes.shape
+    assert not torch.equal(result.codes, codes)
 
 
 def test_each_place_of_a_spatial_code_is_a_row():
     latents = flickering()[1]
     generator = ModuleGenerator(Decoder(), latents[0])
     rows = generator.to_rows(latents)
-    assert torch.equal(rows[:, SHAPE[2] + 2], latents[:, :, 1, 2]) and torch.equal(generator.from_rows(rows), latents)
+    assert torch.equal(rows[:, SHAPE[2] + 2], latents[:, :, 1, 2])
+    assert torch.equal(generator.from_rows(rows), latents)
 
 
 @pytest.mark.parametrize(("frozen", "tuned"), [(["first", "blocks"], {"last"}), ([""], {"first", "blocks", "last"})])
@@ -126,7 +133,9 @@ def test_checkpointing_keeps_only_the_inputs_of_blocks_and_changes_no_gradient()
     generator = ModuleGenerator(Decoder(), latents[0])
 
     def kept_bytes_and_gradient(checkpointing: bool):
-        generator.checkpointing, sizes, codes = checkpointing, {}, latents.clone().requires_grad_(True)
+        generator.checkpointing = checkpointing
+        sizes = {}
+        codes = latents.clone().requires_grad_(True)
         generator.unfreeze()
 
         def pack(tensor):
@@ -151,7 +160,8 @@ def test_progress_is_printed_unless_the_log_has_a_level(capsys, monkeypatch):
     monkeypatch.setattr("tempcons.networks.training.callbacks.LOG_EVERY_S", 0)
     tempcons.make_consistent(Decoder(), flickering()[1], *SHORT)
     printed = capsys.readouterr().err
-    assert "phase1 (tempcons): step 1 of 2" in printed and "phase2 (tempcons): epoch 1 of 1" in printed
+    assert "phase1 (tempcons): step 1 of 2" in printed
+    assert "phase2 (tempcons): epoch 1 of 1" in printed
     assert (package.level, package.handlers) == (logging.NOTSET, [])
     package.setLevel(logging.ERROR)
     tempcons.prepare_phases(Decoder(), flickering()[1])
@@ -170,7 +180,8 @@ class OnlyOnCuda(WithSampler):
         return super().forward(latents)
 
     def sample_codes(self, count, random):
-        assert self.encoder.weight.is_cuda and random.device.type == "cuda"
+        assert self.encoder.weight.is_cuda
+        assert random.device.type == "cuda"
         return self.encoder(torch.randn(count, 3, *SHAPE[1:], generator=random, device=GPU))
 
 
@@ -183,7 +194,8 @@ def gpu():
 @pytest.mark.gpu
 @pytest.mark.parametrize("kind", [WithSampler, OnlyOnCuda])
 def test_a_generator_and_its_sampler_run_on_a_gpu(gpu, kind):
-    decoder, latents = kind().to(GPU), flickering()[1].to(GPU)
+    decoder = kind().to(GPU)
+    latents = flickering()[1].to(GPU)
     result = tempcons.make_consistent(decoder, latents, *SHORT, "mapper=motion", sample_codes=decoder.sample_codes)
     assert result.frames.device == result.codes.device == result.generator.last.weight.device == GPU
 
@@ -198,12 +210,15 @@ def test_saving_leaves_a_result_on_its_gpu(gpu, tmp_path):
 
 @pytest.mark.gpu
 def test_the_manuals_own_trainer_takes_codes_on_a_gpu(gpu):
-    latents, options = flickering()[1].to(GPU), {"max_steps": 1, "logger": False, "enable_checkpointing": False}
+    latents = flickering()[1].to(GPU)
+    options = {"max_steps": 1, "logger": False, "enable_checkpointing": False}
     phases = tempcons.prepare_phases(Decoder().to(GPU), latents, "flow=dis")
-    phase1, phase2 = phases.latent_phase(), phases.generator_phase()
+    phase1 = phases.latent_phase()
+    phase2 = phases.generator_phase()
     pl.Trainer(devices=1, **options).fit(phase1, phases.pairs())
     pl.Trainer(devices=1, **options).fit(phase2, phases.pairs(refined := phase1.refine(latents)))
-    assert refined.shape == latents.shape and refined.device == phase2.render(refined).device == GPU
+    assert refined.shape == latents.shape
+    assert refined.device == phase2.render(refined).device == GPU
 
 
 @pytest.mark.gpu
@@ -219,7 +234,8 @@ def test_determinism_ends_with_the_call():
 
 @pytest.mark.usefixtures("fork_server")
 def test_two_processes_train_a_generator_with_unused_weights():
-    decoder, settings = Decoder(), ("phase=generator", "trainer.devices=2", "min_sharpness=0")
+    decoder = Decoder()
+    settings = ("phase=generator", "trainer.devices=2", "min_sharpness=0")
     result = tempcons.make_consistent(decoder, flickering()[1], *SHORT, *settings)
     assert result.generator.encoder.weight.equal(decoder.encoder.weight)
     assert not result.generator.last.weight.equal(decoder.last.weight)

@@ -18,7 +18,9 @@ from tempcons.consistency.registered_mean import RegisteredMean
 from tempcons.faces.opening_masks import OpeningMasks
 
 SIDE, COUNT = 64, 12
-STILL, SWAY, JITTER = np.zeros(COUNT), 2 * np.sin(np.arange(COUNT) / 2), np.resize([1, -1], COUNT)
+STILL = np.zeros(COUNT)
+SWAY = 2 * np.sin(np.arange(COUNT) / 2)
+JITTER = np.resize([1, -1], COUNT)
 INNER, EYE = np.s_[16:-16, 16:-16], np.s_[14:18, 12:20]
 
 
@@ -76,11 +78,13 @@ def test_a_wobbling_edit_keeps_its_shapes_and_does_not_fade(monkeypatch, solved_
 
 
 def test_the_anchor_removes_drift_and_the_data_weight_keeps_the_edit():
-    edit, source = moving(np.zeros(40), np.arange(40)), moving(np.zeros(40))
+    edit = moving(np.zeros(40), np.arange(40))
+    source = moving(np.zeros(40))
     tied, free, kept = (
         np.ptp(brightness(solved(edit, source, *weights))) for weights in ((8, 0.1), (0, 0.1), (8, 1e3))
     )
-    assert tied < 0.2 * free and kept == pytest.approx(39, abs=1)
+    assert tied < 0.2 * free
+    assert kept == pytest.approx(39, abs=1)
 
 
 def test_changes_in_the_source_and_cuts_are_kept():
@@ -90,16 +94,19 @@ def test_changes_in_the_source_and_cuts_are_kept():
 
 
 def test_a_gradual_wink_is_kept_although_it_hardly_shows_in_dim_footage():
-    closed, edit = np.array([0, 0.5, 1, 0.5, *STILL[4:]]), moving(STILL)
+    closed = np.array([0, 0.5, 1, 0.5, *STILL[4:]])
+    edit = moving(STILL)
     edit[:, *EYE] += (30 * closed[:, None, None, None]).astype(np.uint8)
     videos = (solved(edit, moving(STILL), masks=masks) for masks in (eye_masks(0.03 - 0.02 * closed), None))
     kept, damped = ((video[2] - edit[0])[EYE].mean() for video in videos)
-    assert kept == pytest.approx(30, abs=1) and damped < kept / 2
+    assert kept == pytest.approx(30, abs=1)
+    assert damped < kept / 2
 
 
 @pytest.mark.slow
 def test_blocks_and_windows_leave_no_seam(monkeypatch):
-    edit, source = moving(np.zeros(110), np.arange(110) // 2), moving(np.zeros(110))
+    edit = moving(np.zeros(110), np.arange(110) // 2)
+    source = moving(np.zeros(110))
     in_blocks = solved(edit, source, window=40)
     assert np.abs(np.diff(brightness(in_blocks))).max() < 0.8
     monkeypatch.setattr(registered_mean, "BLOCK", 110)

@@ -26,7 +26,8 @@ class Texture(nn.Module):
 
     def __init__(self) -> None:
         super().__init__()
-        self.texture, self.contrast = nn.Buffer(torch.rand(1, 3, 64, 64) - 0.5), nn.Parameter(torch.ones(()))
+        self.texture = nn.Buffer(torch.rand(1, 3, 64, 64) - 0.5)
+        self.contrast = nn.Parameter(torch.ones(()))
 
     def forward(self, codes):
         return self.contrast * codes[:, :1, None, None] * self.texture + 0.1 * codes[:, 1:, None, None]
@@ -55,12 +56,14 @@ def test_the_default_recipe_keeps_the_last_good_state(settings, caplog):
 
 def test_the_papers_recipe_only_warns(caplog):
     result = blurred("recipe=paper", "phase=generator", "phase2.lr=0.05", "phase2.epochs=1", "frozen_share=0")
-    assert result.metrics["sharpness"] < 0.9 and "blur explains a part of its lower E_warp" in caplog.text
+    assert result.metrics["sharpness"] < 0.9
+    assert "blur explains a part of its lower E_warp" in caplog.text
 
 
 def test_a_run_stores_the_good_state_and_says_so_again_when_it_is_reused(tmp_path, caplog):
     losses = {"blur": LossConfig.of(Blur, 1e5)}
-    edited, recipe = tiny_edited(), tiny_recipe(losses=losses, min_sharpness=0.9, phase2=PhaseSettings(0.05, 1))
+    edited = tiny_edited()
+    recipe = tiny_recipe(losses=losses, min_sharpness=0.9, phase2=PhaseSettings(0.05, 1))
     for _ in range(2):
         result = CachedPhases.of(edited, recipe, small_context(tmp_path)).run("generator")["phase2"]
     stored = result.generator.synthesis(result.codes).clamp(-1, 1)
@@ -74,4 +77,5 @@ def texture(contrast: float) -> Frames:
 
 def test_a_phase_that_sharpens_a_blurred_start_is_kept():
     frames, outcome = last_sharp_state(lambda share: texture(0.5 + 0.3 * share), texture(1), 0.9)
-    assert outcome["share"] == 1 and np.array_equal(frames.take(0), texture(0.8).take(0))
+    assert outcome["share"] == 1
+    assert np.array_equal(frames.take(0), texture(0.8).take(0))

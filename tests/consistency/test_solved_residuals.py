@@ -35,19 +35,22 @@ def jittering(window):
 def test_the_residuals_undo_the_jitter_unless_they_are_costly(window):
     edited, jitter, target = jittering(window)
     cheap, costly = (solve_residuals(edited, target, SIZE, ridge) for ridge in (0.0, 1e4))
-    assert (cheap + jitter).norm() < 0.4 * jitter.norm() and costly.norm() < 0.05 * jitter.norm()
+    assert (cheap + jitter).norm() < 0.4 * jitter.norm()
+    assert costly.norm() < 0.05 * jitter.norm()
 
 
 @pytest.mark.parametrize("alpha", [0.01, 0.2])
 def test_the_mapper_starts_at_the_residuals_of_every_frame(alpha):
     generator = tiny_generator()
-    codes, start = tiny_codes(generator, 100), 0.1 * torch.randn(100, 8, 16)
+    codes = tiny_codes(generator, 100)
+    start = 0.1 * torch.randn(100, 8, 16)
     changes = alpha * MotionMapper(codes, typical_codes(generator), alpha=alpha, start=start)(codes)
     assert ((changes - start).norm(dim=(1, 2)) < 0.1 * start.norm(dim=(1, 2))).all()
 
 
 def test_below_its_bound_a_step_moves_the_codes_equally_far_for_any_alpha():
-    generator, changes = tiny_generator(), []
+    generator = tiny_generator()
+    changes = []
     codes = tiny_codes(generator)
     for alpha in (0.01, 0.2):
         torch.manual_seed(0)

@@ -102,7 +102,8 @@ def test_missed_and_broken_frames_are_filled_and_never_references():
     edit = EDIT.copy()
     edit[[7, 8, 9]], edit[0] = SOURCE[[7, 8, 9]], 0
     survey = survey_scene(Videos.of(edit, SOURCE), range(TOTAL))
-    assert (survey.missed, survey.broken) == ([7, 8, 9], [0]) and not {0, 7, 8, 9} & set(survey.references)
+    assert (survey.missed, survey.broken) == ([7, 8, 9], [0])
+    assert not {0, 7, 8, 9} & set(survey.references)
     assert error(solved(edit), TRUTH).max() < error(EDIT, TRUTH).mean()
 
 
@@ -131,7 +132,8 @@ def test_a_faint_shadow_that_the_source_has_too_is_not_averaged_away():
 
 
 def test_lips_that_move_only_in_the_edit_still_close():
-    source, truth = panning(TOTAL, speed=0), panning(TOTAL, speed=0)
+    source = panning(TOTAL, speed=0)
+    truth = panning(TOTAL, speed=0)
     for frame, height in zip(truth, [0, 2, 4, 6, 8, 6, 4, 2] * 3, strict=False):
         cv2.ellipse(frame, (56, 40), (16, height), 0, 0, 360, (20, 20, 20), -1)
     dark, expected = ((video.mean(3) < 55).sum((1, 2)) for video in (solved(flickering(truth), source), truth))
@@ -141,7 +143,8 @@ def test_lips_that_move_only_in_the_edit_still_close():
 def test_held_drawings_stay_alike():
     truth = TRUTH[np.arange(TOTAL) // 3 * 3]
     result = solved(flickering(truth))
-    assert error(result, truth).max() < 3 and error(result[0:15:3], result[2::3]).max() < 1
+    assert error(result, truth).max() < 3
+    assert error(result[0:15:3], result[2::3]).max() < 1
 
 
 def test_a_texture_that_is_new_in_every_frame_becomes_steady():

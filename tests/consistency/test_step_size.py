@@ -28,7 +28,8 @@ def test_a_code_moves_as_far_as_it_should_but_at_most_by_alpha(mapper):
 
 def test_a_larger_alpha_moves_the_codes_further_and_removes_more_flicker():
     layers = nn.Flatten(), nn.Linear(16, 192), nn.Unflatten(1, (3, 8, 8)), nn.Upsample(64, mode="bicubic"), nn.Tanh()
-    codes, settings = torch.randn(1, 1, 16) + 0.1 * torch.randn(12, 1, 16), ("phase=latent", "phase1.steps=2")
+    codes = torch.randn(1, 1, 16) + 0.1 * torch.randn(12, 1, 16)
+    settings = ("phase=latent", "phase1.steps=2")
     small, large = (
         tempcons.make_consistent(nn.Sequential(*layers), codes, *settings, f"alpha={alpha}").metrics
         for alpha in (0.01, 0.12)

@@ -32,8 +32,10 @@ def test_scenes_are_solved_separately(tmp_path):
     edited = replace(tiny_edited(), windows=windows, scenes=(range(0, 1), range(1, FRAMES)))
     edited = replace(edited, aligned=Frames(np.repeat(edited.aligned.array[:1], FRAMES, axis=0)))  # nothing moves
     target = phases_of(edited, tiny_recipe(lambda_target=1.0), tmp_path).target
-    assert target is not None and (len(target), target.size) == (FRAMES, (SIZE, SIZE))
-    direct, solved = edited.frames.images(), target.images()
+    assert target is not None
+    assert (len(target), target.size) == (FRAMES, (SIZE, SIZE))
+    direct = edited.frames.images()
+    solved = target.images()
     torch.testing.assert_close(solved[0], direct[0], atol=0.02, rtol=0)
 
     def changes(video: torch.Tensor) -> torch.Tensor:
@@ -53,7 +55,8 @@ def drifting_texture() -> tuple[np.ndarray, np.ndarray]:
 
 def solved_target(folder, **settings) -> tuple[torch.Tensor, torch.Tensor]:
     source, edit = map(Frames, drifting_texture())
-    edited, recipe = replace(tiny_edited(), frames=edit, aligned=source), tiny_recipe(lambda_target=1.0, **settings)
+    edited = replace(tiny_edited(), frames=edit, aligned=source)
+    recipe = tiny_recipe(lambda_target=1.0, **settings)
     return phases_of(edited, recipe, folder).target.images(), edit.images()
 
 

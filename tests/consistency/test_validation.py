@@ -37,15 +37,18 @@ def in_table(phases, frames):
 
 @pytest.mark.slow
 def test_a_few_pairs_estimate_a_video_whose_error_comes_in_bursts():
-    random, times = np.random.default_rng(0), np.arange(100)
-    source, noise = pan(speed=0, frames=100)[:, :32, :32], random.normal(size=(100, 32, 32, 3))
+    random = np.random.default_rng(0)
+    times = np.arange(100)
+    source = pan(speed=0, frames=100)[:, :32, :32]
+    noise = random.normal(size=(100, 32, 32, 3))
     source[70:] = 255 - source[70:]
     strength = 2 + 14 * (abs(times - 22) < 4) + 8 * (abs(times - 61) < 3)
 
     def noisy(strength):
         return Frames((source + strength[:, None, None, None] * noise).clip(0, 255).astype(np.uint8))
 
-    direct, result = noisy(strength), noisy(2 + 0.4 * strength)  # the bursts get better, and the rest gets worse
+    direct = noisy(strength)
+    result = noisy(2 + 0.4 * strength)  # the bursts get better, and the rest gets worse
     table = Evaluator(direct, [ZeroFlow()], None, 0, cuts=[70], source=Frames(source))
     pairs = ValidationPairs(table, table.measure(direct), times)
     estimate = pairs.estimate(pairs.evaluator.measure(result.select(pairs.positions)))
@@ -56,7 +59,8 @@ def test_a_few_pairs_estimate_a_video_whose_error_comes_in_bursts():
 
 
 def test_a_short_clip_is_validated_on_all_its_pairs():
-    random, source = np.random.default_rng(0), pan(speed=0, frames=16)[:, :32, :32]
+    random = np.random.default_rng(0)
+    source = pan(speed=0, frames=16)[:, :32, :32]
     direct, result = (
         Frames((source + random.normal(size=source.shape) * random.uniform(1, 20, (16, 1, 1, 1))).astype(np.uint8))
         for _ in range(2)
@@ -70,7 +74,8 @@ def test_a_short_clip_is_validated_on_all_its_pairs():
 
 def test_a_dominant_item_is_sampled_once_and_stands_only_for_itself():
     chosen, weights = systematic_sample(np.array([1.0, 1, 1, 100, 1, 1, 1]), 3)
-    assert chosen.tolist() == [1, 3, 5] and weights == pytest.approx([3, 1, 3])
+    assert chosen.tolist() == [1, 3, 5]
+    assert weights == pytest.approx([3, 1, 3])
 
 
 @pytest.mark.parametrize("precision", ["32-true", "bf16-mixed"])
@@ -100,7 +105,8 @@ def test_the_curve_shows_what_the_guard_undoes_also_from_the_cache(tmp_path, mon
         trained, guarded = list(log.points.values())[-2:]
         assert guarded["val/after_guard"] == guarded["step"] - trained["step"] == 1
         assert validated(guarded) == in_table(phases, results["phase2"].frames)
-        assert (validated(guarded) == validated(trained)) == (share == 1) and guarded["step"] == 12
+        assert (validated(guarded) == validated(trained)) == (share == 1)
+        assert guarded["step"] == 12
         assert validated(log.points["phase2", 0]) == in_table(phases, results["phase1"].frames)
 
 
@@ -140,7 +146,8 @@ def test_each_phase_can_deliver_its_best_state_and_has_its_own_files(tmp_path, d
     for name in ("phase1", "phase2"):
         points = [point for point in load_curve(results[name].folder)[1:] if "val/lpips" in point]
         best = min(points, key=lambda point: point["val/lpips"])
-        assert best is not points[-1] and validated(best) == in_table(phases, results[name].frames)
+        assert best is not points[-1]
+        assert validated(best) == in_table(phases, results[name].frames)
         checkpoint = torch.load(tmp_path / "kept" / name / "best.ckpt", weights_only=True)
         generator = copy.deepcopy(phases.video.generator)
         generator.load_state_dict(checkpoint["generator"])
@@ -192,7 +199,8 @@ def test_a_limit_that_is_a_fraction_refers_to_the_phases_steps(tmp_path, limit, 
     recipe = replace(RECIPE, phase2=PhaseSettings(1e-3, 1, steps=4))
     result = phases_of(tiny_edited(), recipe, tmp_path, trainer=trainer).run("generator")["phase2"]
     last = load_curve(result.folder)[-1]
-    assert last["step"] == steps and "val/e_warp" in last
+    assert last["step"] == steps
+    assert "val/e_warp" in last
 
 
 def test_the_trainers_arguments_can_choose_when_to_validate(tmp_path):
@@ -207,7 +215,8 @@ def test_the_trainers_arguments_can_choose_when_to_validate(tmp_path):
 )
 def test_a_users_trainer_validates_before_and_after_a_fit(tmp_path, phase, devices, fork_server):
     phases = phases_of(tiny_edited(), replace(RECIPE, mapper_init="zero"), tmp_path)
-    module, quiet = getattr(phases, phase)(), {"logger": False, "enable_checkpointing": False}
+    module = getattr(phases, phase)()
+    quiet = {"logger": False, "enable_checkpointing": False}
     strategy = "auto" if devices == 1 else pl.strategies.DDPStrategy(start_method=fork_server)
     trainer = pl.Trainer(accelerator="cpu", devices=devices, strategy=strategy, max_steps=3, **quiet)
     [before] = trainer.validate(module, phases.pairs())

@@ -61,7 +61,8 @@ def test_sefa_finds_the_direction_that_moves_the_styles_most():
         torch.nn.init.normal_(layer.weight, std=0.01)
         layer.weight.data[:, 5] += torch.randn(len(layer.weight))
     first, second = (sefa_direction(generator, component)[0] for component in (0, 1))
-    assert first[5] > 0.99 and first.norm() == pytest.approx(1, abs=1e-5)
+    assert first[5] > 0.99
+    assert first.norm() == pytest.approx(1, abs=1e-5)
     assert (first @ second).abs() < 1e-5
     assert not torch.allclose(second, sefa_direction(generator, 1, rows=[2, 3])[0])
 
@@ -89,7 +90,8 @@ def test_style_space_of_the_official_generator_has_the_published_length():
 
 
 def test_a_global_direction_keeps_relevant_channels_only():
-    relevance, text = torch.tensor([[0.5, 0.0], [-0.1, 0.0], [-0.25, 9.0]]), torch.tensor([2.0, 0.0])
+    relevance = torch.tensor([[0.5, 0.0], [-0.1, 0.0], [-0.25, 9.0]])
+    text = torch.tensor([2.0, 0.0])
     std = torch.tensor([1.0, 2.0, 4.0])
     assert global_direction(relevance, text, 0.2, std).tolist() == [1.0, 0.0, -2.0]
     with pytest.raises(WeightsError, match="threshold"):

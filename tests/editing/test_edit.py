@@ -55,7 +55,8 @@ def test_a_users_direction_moves_the_codes_and_is_recorded(cache, tmp_path):
     config = one_edit("direction", file=str(tmp_path / "own.npy"), rows=[2], strength=-0.5)
     result = run(config, cache, "mobile")
     torch.testing.assert_close((result.codes - CODES)[:, 2], -0.5 * torch.arange(16.0).expand(5, -1))
-    assert torch.equal(result.codes[:, 3:], CODES[:, 3:]) and result.domain == "in"
+    assert torch.equal(result.codes[:, 3:], CODES[:, 3:])
+    assert result.domain == "in"
     assert cache.info(result.folder)["weights"][0]["name"] == "own.npy"
     np.save(tmp_path / "own.npy", np.ones(STYLE_DIM))
     assert run(config, cache, "mobile").key != result.key
@@ -106,17 +107,20 @@ def test_style_directions_change_the_generator_and_leave_the_codes(cache, tmp_pa
 
 @torch.no_grad()
 def test_a_checkpoint_replaces_the_generator(cache, tmp_path):
-    base, adapted = tiny_generator(), tiny_generator(seed=3)
+    base = tiny_generator()
+    adapted = tiny_generator(seed=3)
     file = saved(tmp_path / "elf.pt", {"g_ema": adapted.state_dict()})
     result = run(one_edit("checkpoint", file=file), cache)
-    assert result.domain == "out" and torch.equal(result.codes, CODES)
+    assert result.domain == "out"
+    assert torch.equal(result.codes, CODES)
     assert torch.equal(result.generator.synthesis(CODES), adapted.synthesis(CODES))
     half = run(one_edit("checkpoint", file=file, strength=0.5), cache).generator
     torch.testing.assert_close(half.conv1.conv.weight, (base.conv1.conv.weight + adapted.conv1.conv.weight) / 2)
 
 
 def test_a_generator_difference_is_added_to_the_clips_generator(cache, tmp_path, own_assets):
-    state, name = tiny_generator().state_dict(), "conv1.conv.weight"
+    state = tiny_generator().state_dict()
+    name = "conv1.conv.weight"
     tensors = {name: torch.ones_like(state[name])}
     assets.save_asset(tmp_path / "style.safetensors", tensors, "generator_difference", {}, half=False)
     edited = run(one_edit("generator", "style", strength=0.5), cache, "mobile").generator.state_dict()

@@ -29,7 +29,8 @@ def test_a_stack_names_edits_with_their_strengths():
 
 def test_a_stack_mixes_names_and_text_prompts():
     smile, hat = parsed("edit=stack", "edit.stack=[smile,a red hat:0.5]").edit.parts
-    assert (hat.name, hat.target, hat.strength) == ("a red hat", "a red hat", 0.5) and smile.name == "smile"
+    assert (hat.name, hat.target, hat.strength) == ("a red hat", "a red hat", 0.5)
+    assert smile.name == "smile"
     assert hat.official_weights() == ["siglip-text", "siglip-pieces"]
     assert parsed("edit=words", "edit.target=bald").edit.name == "bald"
 

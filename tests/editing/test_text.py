@@ -27,7 +27,8 @@ def unit(*values: float) -> torch.Tensor:
 
 
 def test_losses_are_cosine_distances():
-    before, direction = unit(1.0, 0, 0)[None], unit(0.0, 1, 0)
+    before = unit(1.0, 0, 0)[None]
+    direction = unit(0.0, 1, 0)
     for change, expected in ((direction, 0.0), (-direction, 2.0), (unit(0.0, 0, 1), 1.0)):
         assert directional_loss(before, before + change, direction).item() == pytest.approx(expected)
     assert global_loss(torch.stack([unit(1.0, 0), unit(0.0, 1)]), unit(1.0, 0)).item() == pytest.approx(0.5)
@@ -73,8 +74,10 @@ def redness(generator, codes: torch.Tensor) -> float:
 @pytest.mark.parametrize("loss", ["lambda_direction", "lambda_global"])
 def test_a_generator_learns_the_text_for_codes_that_it_has_not_seen(cache, loss):
     result = run(towards("red", **{"lambda_direction": 0.0, loss: 1.0}), cache)
-    codes, base = sample_codes(8, torch.Generator().manual_seed(5)), tiny_generator()
-    assert result.domain == "out" and redness(result.generator, codes) > redness(base, codes) + 0.03
+    codes = sample_codes(8, torch.Generator().manual_seed(5))
+    base = tiny_generator()
+    assert result.domain == "out"
+    assert redness(result.generator, codes) > redness(base, codes) + 0.03
     state = base.state_dict()
     changed = {name for name, value in result.generator.state_dict().items() if not torch.equal(value, state[name])}
     assert {"input.input", "conv1.conv.weight", "convs.5.conv.weight"} <= changed
@@ -93,23 +96,27 @@ def test_a_mobile_generator_learns_the_text(cache):
 
 
 def test_layers_before_first_layer_are_frozen(cache):
-    config, base = towards("red", steps=2), tiny_mobile()
+    config = towards("red", steps=2)
+    base = tiny_mobile()
     config = with_editor(config, replace(config.editor, first_layer=3))
     result = run(config, cache, generator=base)
     state = base.state_dict()
     changed = {name for name, value in result.generator.state_dict().items() if not torch.equal(value, state[name])}
-    assert changed and all(name.startswith(("blocks.1.", "blocks.2.")) for name in changed)
+    assert changed
+    assert all(name.startswith(("blocks.1.", "blocks.2.")) for name in changed)
 
 
 def test_a_mapper_learns_the_text_and_leaves_the_generator(cache):
     result = run(towards("red", "mapper_text", lambda_global=1.0, lr=0.5), cache)
     latents, _ = small_clip(small_family())
-    assert result.domain == "in" and torch.equal(result.generator.input.input, tiny_generator().input.input)
+    assert result.domain == "in"
+    assert torch.equal(result.generator.input.input, tiny_generator().input.input)
     assert redness(result.generator, result.codes) > redness(result.generator, latents.codes) + 0.03
 
 
 def test_training_is_cached_by_prompts_settings_and_seed(cache):
-    first, again = run(towards("red", steps=2), cache), run(towards("red", steps=2), cache)
+    first = run(towards("red", steps=2), cache)
+    again = run(towards("red", steps=2), cache)
     assert first.key == again.key
     weaker = run(
         one_edit(
@@ -121,7 +128,8 @@ def test_training_is_cached_by_prompts_settings_and_seed(cache):
         ),
         cache,
     )
-    assert weaker.key != first.key and len(list(cache.root.glob("text/*/manifest.json"))) == 1
+    assert weaker.key != first.key
+    assert len(list(cache.root.glob("text/*/manifest.json"))) == 1
     run(towards("blue", steps=2), cache), run(towards("red", steps=3), cache)
     run(towards("red", steps=2), cache, seed=1)
     assert len(list(cache.root.glob("text/*/manifest.json"))) == 4

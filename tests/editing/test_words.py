@@ -47,7 +47,8 @@ def test_a_face_that_already_matches_changes_little():
     forwards, backwards = (
         load_change("a man", "a mustache", is_reversed)[0](codes)[0, 0].item() for is_reversed in (False, True)
     )
-    assert forwards == pytest.approx(TARGET_SCORE - 0.5) and backwards == pytest.approx(TARGET_SCORE + 0.5)
+    assert forwards == pytest.approx(TARGET_SCORE - 0.5)
+    assert backwards == pytest.approx(TARGET_SCORE + 0.5)
 
 
 def test_the_length_of_a_change_is_capped():

@@ -45,7 +45,8 @@ def test_ravdess_clips_have_names_that_exist():
     for path in paths:
         # Audio and video, speech; emotion, intensity, statement, repetition, actor.
         found = re.fullmatch(r"data/ravdess/Actor_(\d\d)/01-01-(0[1-8])-(0[12])-0[12]-0[12]-(\d\d)\.mp4", path)
-        assert found and found[1] == found[4]
+        assert found
+        assert found[1] == found[4]
         assert found[2] != "01" or found[3] == "01"  # there is no strong neutral
 
 

@@ -83,7 +83,8 @@ def test_the_methods_jobs_are_accepted_runs_on_neighbouring_frames(name, tmp_pat
     *_, job = TABLES[name].jobs(Options(tmp_path, tmp_path))
     _, *settings = job.commands(tmp_path)[0]
     config = compose(*expand_jobs([setting for setting in settings if setting != "-m"])[-1])
-    assert config.clip.num_frames == (48 if name in jobs.EDITS else None) and config.renders_every_frame
+    assert config.clip.num_frames == (48 if name in jobs.EDITS else None)
+    assert config.renders_every_frame
 
 
 def test_no_style_is_measured_on_the_clip_that_it_was_learned_from():
@@ -141,7 +142,8 @@ def test_each_seed_has_its_own_direct_edit_which_all_its_jobs_must_share():
 
 
 def test_emulated_bfloat16_rounds_as_the_real_one_does():
-    images, kernels = torch.randn(1, 8, 16, 16).bfloat16(), torch.randn(4, 8, 3, 3).bfloat16()
+    images = torch.randn(1, 8, 16, 16).bfloat16()
+    kernels = torch.randn(4, 8, 3, 3).bfloat16()
     with RoundedProducts():
         emulated = torch.conv2d(images, kernels)
     torch.testing.assert_close(emulated, torch.conv2d(images, kernels), atol=0.1, rtol=0.02)

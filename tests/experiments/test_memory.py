@@ -14,7 +14,8 @@ pytestmark = pytest.mark.slow
 def test_tensors_count_once_and_until_they_are_gone():
     with without_numbers() as memory:
         kept = torch.zeros(1000)
-        view, other = kept[:10], torch.zeros(500)
+        view = kept[:10]
+        other = torch.zeros(500)
         assert memory.now == 6000
         del other
         assert (memory.now, memory.peak) == (4000, 6000)

@@ -15,7 +15,8 @@ def test_each_fault_shows_in_its_own_score():
     truth = with_rims(source)
     scorer = SteadyScorer(source, flickering(truth))
     edit, ideal, unedited = (scorer.score(video) for video in (flickering(truth), truth, source))
-    assert (edit["detail"], edit["kept"]) == pytest.approx((1, 1)) and min(edit["near"], edit["far"]) > 5
+    assert (edit["detail"], edit["kept"]) == pytest.approx((1, 1))
+    assert min(edit["near"], edit["far"]) > 5
     assert ideal == pytest.approx({"near": 1, "far": 1, "detail": 1, "kept": 1}, abs=0.2)
     assert (unedited["near"], unedited["kept"]) == (1, 0)
     assert scorer.score(np.stack([cv2.GaussianBlur(frame, (0, 0), 1) for frame in truth]))["detail"] < 0.6
@@ -24,4 +25,5 @@ def test_each_fault_shows_in_its_own_score():
 def test_fast_patches_are_followed():
     source = panning(10, speed=7)
     scores = score_scene(source, flickering(source), {"ideal": source, "frozen": source[[0] * 10]})
-    assert scores.moving["ideal"] < 0.01 and scores.moving["frozen"] > 1
+    assert scores.moving["ideal"] < 0.01
+    assert scores.moving["frozen"] > 1

@@ -134,7 +134,8 @@ def test_frames_without_a_face_can_keep_the_original(run) -> None:
     points = missing(0, 3, 5, 9, points=jumping())
     aligned = run(make_clip(11, first=7, dark=5), points, on_missing="keep_original")
     assert aligned.frame_ids.tolist() == [8, 9, 11, 13, 14, 15, 17]
-    assert aligned.cuts == (12,) and aligned.scenes == [range(0, 3), range(3, 7)]
+    assert aligned.cuts == (12,)
+    assert aligned.scenes == [range(0, 3), range(3, 7)]
     assert len(aligned.frames) == len(aligned.quads) == 7
     with pytest.raises(InputError, match="only 1 of 10 frames shows the face"):
         run(make_clip(), missing(*range(9)), on_missing="keep_original")
@@ -146,7 +147,8 @@ def test_smoothing_does_not_reach_across_a_cut(run) -> None:
     np.testing.assert_allclose(aligned.quads, quad_from_landmarks(jumping()))
     assert aligned.cuts == (45,)
     blurred = run(clip, jumping(), smoothing_s=0.12, scene_cuts=False)
-    assert blurred.cuts == () and np.abs(blurred.quads - aligned.quads).max() > 5
+    assert blurred.cuts == ()
+    assert np.abs(blurred.quads - aligned.quads).max() > 5
 
 
 def test_scenes_of_single_frames_are_refused(run) -> None:
@@ -196,8 +198,11 @@ def tracked(tmp_path, name, **settings):
 
 def test_people_who_cross_keep_their_edits_and_a_hidden_one_has_none(tmp_path, caplog) -> None:
     front, back = sorted((tracked(tmp_path, "two_pass", face=face) for face in (0, 1)), key=lambda a: a.quads[0, 0, 0])
-    assert len(front.frames) == 72 and np.diff(front.landmarks[:, 2, 0]).min() > 0
-    assert 45 < len(back.frames) < 66 and np.diff(back.landmarks[::3, 2, 0]).max() < 0 and 36 not in back.frame_ids
+    assert len(front.frames) == 72
+    assert np.diff(front.landmarks[:, 2, 0]).min() > 0
+    assert 45 < len(back.frames) < 66
+    assert np.diff(back.landmarks[::3, 2, 0]).max() < 0
+    assert 36 not in back.frame_ids
     assert "show other people, or the chosen face behind somebody" in caplog.text
 
 

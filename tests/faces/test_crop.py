@@ -46,7 +46,8 @@ def test_68_points_agree_with_5_and_others_are_refused() -> None:
 @given(st.floats(-3, 3), st.floats(4, 900), st.floats(-99, 2000), st.integers(8, 1024))
 def test_transforms_are_inverse(turn: float, half: float, offset: float, size: int) -> None:
     quad = square(offset, 2 * offset, half, turn)
-    there, back = source_to_crop(quad, size), crop_to_source(quad, size)
+    there = source_to_crop(quad, size)
+    back = crop_to_source(quad, size)
     points = np.array([[0.0, 0], [size - 1, 3], [size / 2, size]])
     np.testing.assert_allclose(transform(there, transform(back, points)), points, atol=1e-6 * size)
     np.testing.assert_allclose(transform(back, np.array([-0.5, -0.5])), quad[0], atol=1e-6)
@@ -75,9 +76,11 @@ def test_the_outside_fraction_is_the_area_beyond_the_frame() -> None:
 
 
 def test_beyond_the_edge_the_image_fades_and_inside_it_stays() -> None:
-    inside, leaving = square(150, 100, 40), square(20, 100, 60)
+    inside = square(150, 100, 40)
+    leaving = square(20, 100, 60)
     np.testing.assert_array_equal(crop_face(NOISE, inside, 80, fade=True), crop_face(NOISE, inside, 80))
-    faded, plain = crop_face(NOISE, leaving, 120, fade=True), crop_face(NOISE, leaving, 120)
+    faded = crop_face(NOISE, leaving, 120, fade=True)
+    plain = crop_face(NOISE, leaving, 120)
     np.testing.assert_array_equal(faded[20:100, 60:100], plain[20:100, 60:100])
     assert faded[:, :4].std() < 0.25 * plain[:, :4].std()
 

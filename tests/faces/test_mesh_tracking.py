@@ -10,9 +10,14 @@ from tempcons.faces.template import load_template
 
 
 def test_each_released_mesh_is_the_least_squares_solution_of_the_frames_so_far():
-    random, count, lag = np.random.default_rng(0), 9, 3
-    measured, motion, links = random.normal(size=count), random.normal(size=count), random.uniform(1, 30, count)
-    confidence, smoother = random.uniform(0, 1, count), MeshSmoother()
+    random = np.random.default_rng(0)
+    count = 9
+    lag = 3
+    measured = random.normal(size=count)
+    motion = random.normal(size=count)
+    links = random.uniform(1, 30, count)
+    confidence = random.uniform(0, 1, count)
+    smoother = MeshSmoother()
     for t in range(count):
         step = Step(np.full((POINTS, 3), motion[t]), np.full(POINTS, links[t])) if t else None
         smoother.add(Measurement(np.full((POINTS, 3), measured[t]), confidence[t]), step)
@@ -28,7 +33,8 @@ def test_a_mesh_covers_each_pixel_once_and_interpolates_linearly():
     points = template.uv.astype(float) * 300 - 40  # beyond all sides
     pixels, _ = fragments(points, template.triangles, (200, 220))
     raster = rasterise(points, template.triangles, (200, 220))
-    assert len(set(pixels.tolist())) == len(pixels) and (raster.index[30:170, 30:190] >= 0).all()
+    assert len(set(pixels.tolist())) == len(pixels)
+    assert (raster.index[30:170, 30:190] >= 0).all()
     y, x = np.nonzero(raster.index >= 0)
     np.testing.assert_allclose(raster.interpolate(points)[y, x], np.column_stack([x, y]), atol=0.01)
 

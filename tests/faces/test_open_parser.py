@@ -32,7 +32,8 @@ def frames():
 
 
 def test_a_smile_changing_light_and_a_shadow_are_not_occluders(frames):
-    time, x = np.linspace(0, 1, len(frames))[:, None, None, None], np.arange(640)[:, None]
+    time = np.linspace(0, 1, len(frames))[:, None, None, None]
+    x = np.arange(640)[:, None]
     shadow = 1 - 0.45 / (1 + np.exp((x - 200 - 200 * time) / 8))
     lit = frames * shadow * (1 - time * np.array([0.2, 0.35, 0.5]))
     assert visibility(heads_of(lit.astype(np.uint8))).min() > 0.95
@@ -50,16 +51,21 @@ def test_an_occluder_masks_the_face_until_it_leaves(frames, colour, exposure):
         for shift in shifts
     ]
     visible = visibility(heads_of((exposure * np.stack(covered)).astype(np.uint8)))
-    assert visible[4:7, 1].max() < 0.05 and visible[[0, 1, -2, -1], 1].min() > 0.95 and visible[:, [0, 2]].min() > 0.95
+    assert visible[4:7, 1].max() < 0.05
+    assert visible[[0, 1, -2, -1], 1].min() > 0.95
+    assert visible[:, [0, 2]].min() > 0.95
 
 
 def test_a_real_hand_occludes_the_chin():
     frames = list(read_pyav(probe(shared_clip("people/small_hand.mp4")), range(6, 32)))
     visible = visibility(heads_of(frames))
-    assert visible[8:14, 3].max() < 0.1 and visible[[0, -1], 3].min() > 0.9 and visible[:, :3].min() > 0.9
+    assert visible[8:14, 3].max() < 0.1
+    assert visible[[0, -1], 3].min() > 0.9
+    assert visible[:, :3].min() > 0.9
 
 
 def test_dark_skin_in_dim_light_is_visible():
     frames = list(read_pyav(probe(shared_clip("people/dim_studio.mp4")), range(0, 24, 3)))
     heads = heads_of(frames)
-    assert colour_at(frames[0], heads[0], LEFT_CHEEK).mean() < 100 and visibility(heads).min() > 0.95
+    assert colour_at(frames[0], heads[0], LEFT_CHEEK).mean() < 100
+    assert visibility(heads).min() > 0.95

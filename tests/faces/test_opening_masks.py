@@ -9,7 +9,8 @@ from tempcons.consistency.flow_masks import FlowMaskCallback, RenderedPair
 from tempcons.consistency.pairs import AnchorPairDataModule
 from tempcons.faces.opening_masks import OpeningMasks
 
-LEFT, RIGHT = (..., slice(7, 9), slice(6, 10)), (..., slice(7, 9), slice(22, 26))
+LEFT = (..., slice(7, 9), slice(6, 10))
+RIGHT = (..., slice(7, 9), slice(22, 26))
 
 
 def wink(frames: int) -> OpeningMasks:
@@ -24,7 +25,9 @@ def test_a_closed_eye_is_invisible_in_both_frames_of_a_pair():
     pair = RenderedPair(torch.zeros(2, 3, SIZE, SIZE), SIZE, tiny_lpips())
     openings = wink(2).unoccluded([0, 1], [1, 0], SIZE)
     mask = FlowMaskCallback(ZeroFlow(), SIZE, tiny_recipe())(pair, None, openings).mask
-    assert mask[LEFT].max() == 0 and mask[RIGHT].min() > 0.9 and mask[..., 16:, :].min() > 0.9
+    assert mask[LEFT].max() == 0
+    assert mask[RIGHT].min() > 0.9
+    assert mask[..., 16:, :].min() > 0.9
 
 
 def test_a_closed_eye_is_no_difference_for_the_pixels_around_it():

@@ -16,7 +16,8 @@ def test_a_path_follows_motion_at_first_and_stays_near_zero_in_the_long_run() ->
     near = solve_head_path(motions[:3], time_scale=1000)
     np.testing.assert_allclose(np.diff(near, axis=0), 1, atol=1e-4)
     far = solve_head_path(motions, time_scale=5)
-    assert abs(far[100, 0]) < 1e-6 and np.abs(far).max() < 5
+    assert abs(far[100, 0]) < 1e-6
+    assert np.abs(far).max() < 5
     solved = np.linalg.solve(*_normal_equations(motions, 5))
     np.testing.assert_allclose(far, solved, atol=1e-9)
     np.testing.assert_array_equal(solve_head_path(motions[:0], time_scale=5), [[0]])  # a scene that shows the face once

@@ -82,7 +82,8 @@ def test_a_selected_person_is_reidentified_after_a_cut_and_never_replaced(man, o
 
 def test_a_cut_that_changes_only_the_face_is_found(speaker):
     stranger = next(read_pyav(probe(shared_clip("people/speaker.mp4")), [0]))
-    [[theirs]], [[his]] = follow([stranger]), follow(speaker[-1:])
+    [[theirs]] = follow([stranger])
+    [[his]] = follow(speaker[-1:])
     matrix = cv2.estimateAffinePartial2D(*(tracked.head.points[:, :2].astype(np.float32) for tracked in (theirs, his)))[
         0
     ]
@@ -135,13 +136,15 @@ def test_after_a_cut_the_edit_stays_with_its_person_even_in_other_light(speaker,
 @pytest.mark.parametrize("name", [None, "people/speaker.mp4", "people/phone_at_cheek.mp4", "people/dim_studio.mp4"])
 def test_the_chin_of_a_rotated_face_is_found(man, name, quarters):
     frame = man if name is None else next(read_pyav(probe(shared_clip(name)), [0]))
-    [[upright]], [[turned]] = follow([frame]), follow([np.ascontiguousarray(np.rot90(frame, quarters))])
+    [[upright]] = follow([frame])
+    [[turned]] = follow([np.ascontiguousarray(np.rot90(frame, quarters))])
     expected, found = (complex(*(head.points[CHIN] - head.points[FOREHEAD])[:2]) for head, _ in (upright, turned))
     assert found * 1j**quarters / expected == pytest.approx(1, abs=0.1)
 
 
 def test_a_face_is_followed_out_of_the_frame_until_its_last_eye_is_gone(man):
-    wide, offsets = np.pad(man, [(0, 0), (0, 300), (0, 0)], "edge"), range(110, 290, 6)
+    wide = np.pad(man, [(0, 0), (0, 300), (0, 0)], "edge")
+    offsets = range(110, 290, 6)
     followed = follow([np.ascontiguousarray(wide[:, left : left + 360]) for left in offsets])
     eye = followed[0][0].head.points[RIGHT_EYE, :2].mean(0) + np.array([offsets[0], 0])
     for left, heads in zip(offsets, followed, strict=True):

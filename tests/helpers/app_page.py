@@ -40,7 +40,8 @@ class AppPage(Chromium):
 
     def open_file(self, path: Path) -> None:
         """Drop a video or a photo, agree to open it if the page asks, and wait for its first picture."""
-        before, question = self.clip_id, self.page.get_by_role("button", name="Open it")
+        before = self.clip_id
+        question = self.page.get_by_role("button", name="Open it")
         self.drop(path)
         while self.clip_id == before:
             assert not self.page.locator(".message.error").count(), self.page.inner_text("#messages")

@@ -72,14 +72,13 @@ def through_image_model(image: np.ndarray, factor: float) -> np.ndarray:
 
 def with_face_of(image: np.ndarray, head: Head, other: np.ndarray, other_head: Head) -> np.ndarray:
     """With another face, warped point by point onto this one, matched in colour and feathered."""
-    template, scale = load_template(), head.pose.scale
+    template = load_template()
+    scale = head.pose.scale
     raster = rasterise(head.points, template.triangles[template.is_face], image.shape[:2])
     face = cv2.remap(other, *cv2.split(raster.interpolate(other_head.points[:, :2])), cv2.INTER_CUBIC)
     inner = cv2.erode((raster.index >= 0).astype(np.float32), np.ones((int(scale / 4),) * 2))
-    alpha, gain = (
-        cv2.GaussianBlur(inner, (0, 0), 0.04 * scale)[..., None],
-        image[inner > 0].mean(0) / face[inner > 0].mean(0),
-    )
+    alpha = cv2.GaussianBlur(inner, (0, 0), 0.04 * scale)[..., None]
+    gain = image[inner > 0].mean(0) / face[inner > 0].mean(0)
     return (image * (1 - alpha) + alpha * gain * face).clip(0, 255).astype(np.uint8)
 
 

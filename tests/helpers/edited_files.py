@@ -24,7 +24,8 @@ def write_edited(clip: Clip, **render: Any) -> Path:
     """Write the photo or video with a brightened patch into the folder ``out`` next to its source."""
     frames = clip.frames.take(slice(None))
     frames[:, *PATCH] = np.minimum(frames[:, *PATCH], 255 - CHANGE) + CHANGE
-    edited, folder = replace(clip, frames=Frames(frames)), clip.source.parent / "out"
+    edited = replace(clip, frames=Frames(frames))
+    folder = clip.source.parent / "out"
     config = replace(RenderConfig(label=False, lossless=False, crf=1), **render)
     if len(frames) == 1:
         return save_photo(Targets(folder), edited, config)["full"]

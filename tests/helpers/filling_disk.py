@@ -27,7 +27,8 @@ def run(arguments: list[str]) -> None:
 
 
 def run_on_filling_disk(disk: Path, target: str, arguments: list[str]) -> dict:
-    function, ballast = resolve_name(target), disk / "ballast"
+    function = resolve_name(target)
+    ballast = disk / "ballast"
 
     def fill_then_call(*args, **kwargs):
         with suppress(OSError), ballast.open("ab", buffering=0) as file:

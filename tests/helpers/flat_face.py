@@ -10,7 +10,8 @@ from tempcons.faces.template import load_template
 from tempcons.video.buffer import RgbBuffer
 
 SIZE, SCALE = (400, 320), 100
-LIGHT_SKIN, DARK_SKIN = np.array([205, 150, 130]), np.array([95, 68, 58])
+LIGHT_SKIN = np.array([205, 150, 130])
+DARK_SKIN = np.array([95, 68, 58])
 LOWER_LIP, CHEEK, CHIN = 16, 50, 199  # mesh points
 
 

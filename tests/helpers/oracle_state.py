@@ -119,7 +119,8 @@ def load_case(path: Path) -> Case:
     def part(prefix: str) -> dict[str, Tensor]:
         return {k.removeprefix(prefix): v for k, v in tensors.items() if k.startswith(prefix)}
 
-    info, state = json.loads(path.read_text(encoding="utf-8")), part("state/")
+    info = json.loads(path.read_text(encoding="utf-8"))
+    state = part("state/")
     if shapes := info.get("state_shapes"):
         state |= fill_by_rule({key: torch.empty(shape) for key, shape in shapes.items()}, info["state_rule"])
         assert state_sha256(state) == info["state_rule"]["sha256"]

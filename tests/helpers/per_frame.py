@@ -18,7 +18,8 @@ def flickering(video: np.ndarray) -> np.ndarray:
 
 def with_rims(video: np.ndarray, wobble_px: float = 0.0) -> np.ndarray:
     """Draw two thin, dark rings that follow a pan of 1 px a frame, and wobble around their places."""
-    frames, random = video.copy(), np.random.default_rng(2)
+    frames = video.copy()
+    random = np.random.default_rng(2)
     for t, frame in enumerate(frames):
         for centre in (48 - t, 32), (82 - t, 32):
             x, y = np.rint(16 * (centre + random.normal(0, wobble_px, 2))).astype(int).tolist()

@@ -18,7 +18,8 @@ from torch import Tensor
 from torch.overrides import TorchFunctionMode
 from torch.utils._python_dispatch import TorchDispatchMode
 
-CPU, GPU = torch.device("cpu"), torch.device("cuda", 0)
+CPU = torch.device("cpu")
+GPU = torch.device("cuda", 0)
 IS_REAL = os.environ.get("TEMPCONS_TEST_GPU") == "1"  # as ``make test-gpu`` sets it
 REAL_DEVICE, REAL_TO = torch._C.TensorBase.device, torch._C.TensorBase.to
 # Operations that CUDA allows on tensors of both devices; the result is where the first one is.
@@ -64,10 +65,12 @@ def device_of(tensor: Tensor) -> torch.device:
 
 def to(tensor: Tensor, *args: Any, **options: Any) -> Tensor:
     """``Tensor.to``."""
-    device, dtype = options.pop("device", None), options.pop("dtype", None)
+    device = options.pop("device", None)
+    dtype = options.pop("dtype", None)
     for value in (*args, options.pop("other", None)):
         if isinstance(value, Tensor):
-            device, dtype = device_of(value), value.dtype
+            device = device_of(value)
+            dtype = value.dtype
         elif isinstance(value, torch.dtype):
             dtype = value
         elif isinstance(value, str | int | torch.device):
@@ -99,7 +102,8 @@ class Operations(TorchDispatchMode):
         if not is_mixed and any(not gpu and t.dim() and t.numel() for t, gpu in zip(given, places, strict=True)):
             shapes = [(tuple(t.shape), device_of(t).type) for t in given]
             raise RuntimeError(f"Expected all tensors to be on the same device: {name} {shapes}")
-        result, known = func(*args, **kwargs), {address(t) for t in given}
+        result = func(*args, **kwargs)
+        known = {address(t) for t in given}
         for made in real_tensors(result if isinstance(result, tuple) else [result]):
             if address(made) not in known:
                 mark(made, places[0] or not is_mixed)

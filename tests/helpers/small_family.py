@@ -67,7 +67,8 @@ def small_context(cache: Path | Cache, family: Family | None = None, **settings:
 
 def small_clip(family: Family) -> tuple[Latents, Aligned]:
     """Five frames as the family's generator draws them."""
-    ids, black = np.arange(FRAMES), Frames(np.zeros((FRAMES, SIZE, SIZE, 3), np.uint8))
+    ids = np.arange(FRAMES)
+    black = Frames(np.zeros((FRAMES, SIZE, SIZE, 3), np.uint8))
     latents = Latents(tiny_codes(family.generator), ids, family.generator)
     nowhere = np.zeros((FRAMES, 5, 2))
     quads = nowhere[:, :4]

@@ -26,7 +26,8 @@ def write_job(run: Path, *overrides: str, alpha: float = 0.1) -> Path:
     (run / "config").mkdir(parents=True)
     (run / "config" / "config.yaml").write_text(yaml.safe_dump(config), encoding="utf-8")
     (run / "config" / "overrides.yaml").write_text(yaml.safe_dump(list(overrides)), encoding="utf-8")
-    lambda_r, alpha = float(given.get("lambda_r", 1)), float(given.get("alpha", alpha))
+    lambda_r = float(given.get("lambda_r", 1))
+    alpha = float(given.get("alpha", alpha))
     metrics = write_results(run, lambda_r, alpha, config["phase"])
     write_json(run / "status.json", {"state": "done", "metrics": metrics})
     return run

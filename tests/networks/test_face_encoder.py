@@ -12,4 +12,5 @@ def test_rows_of_a_level_are_alike():
     levels = codes.split([2, 1, 4], dim=1)
     for level in levels:
         assert torch.equal(level, level[:, :1].expand_as(level))
-    assert not torch.equal(levels[0][:, 0], levels[1][:, 0]) and not torch.equal(levels[1][:, 0], levels[2][:, 0])
+    assert not torch.equal(levels[0][:, 0], levels[1][:, 0])
+    assert not torch.equal(levels[1][:, 0], levels[2][:, 0])

@@ -17,7 +17,8 @@ def test_changing_the_flow_network_keeps_the_key_of_the_inversion(tmp_path):
             load_family(parsed(f"family.flow.kind={kind}").family, torch.device("cpu")) for kind in ("dis", "farneback")
         ]
     first, second = ([family.cache_key(part) for part in ("networks", "flow")] for family in families)
-    assert first[0] == second[0] and first[1] != second[1]
+    assert first[0] == second[0]
+    assert first[1] != second[1]
 
 
 def test_lpips_rejects_weights_of_another_network(tmp_path):
@@ -33,7 +34,10 @@ def test_the_generator_may_be_a_checkpoint_of_any_size_without_a_mean_code(tmp_p
         return load_family(parsed(f"family.generator={path}").family, torch.device("cpu"))
 
     with random_weights(tmp_path / "weights"):
-        first, second = loaded(1), loaded(2)
-    assert first.size == 32 and first.records[0]["name"] == "mine.pt" and first.thumbnail_head is None
+        first = loaded(1)
+        second = loaded(2)
+    assert first.size == 32
+    assert first.records[0]["name"] == "mine.pt"
+    assert first.thumbnail_head is None
     torch.testing.assert_close(first.mean_code[0], tiny_generator(1).mean_code())
     assert first.cache_key("networks") != second.cache_key("networks")

@@ -34,8 +34,10 @@ def test_finds_a_known_shift_both_ways(network):
 def test_rows_of_a_batch_are_separate_pairs(network):
     a, b = shifted_pair(1, 2)
     flow, _ = network.pair(torch.cat([a, a]).double(), torch.cat([b, a]).double())
-    assert flow.dtype == torch.float64 and flow.shape == (2, 2, 64, 64)
-    assert flow[0].abs().mean() > 0.5 and flow[1].abs().mean() < 0.05
+    assert flow.dtype == torch.float64
+    assert flow.shape == (2, 2, 64, 64)
+    assert flow[0].abs().mean() > 0.5
+    assert flow[1].abs().mean() < 0.05
 
 
 def test_dis_does_not_depend_on_the_number_of_threads():

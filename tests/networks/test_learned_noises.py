@@ -15,7 +15,8 @@ from tempcons.networks.weights.stored import save_generator, saved_generator
 @torch.no_grad()
 @pytest.mark.parametrize("make", [tiny_generator, tiny_mobile])
 def test_learned_noises_begin_as_the_networks_own_and_are_kept(make, tmp_path):
-    base, clip = make(seed=3), make(seed=3)
+    base = make(seed=3)
+    clip = make(seed=3)
     for network in (base, clip):
         for layer in network.convolutions():
             layer.noise["weight"].fill_(0.5)
@@ -39,7 +40,8 @@ def test_learned_noises_begin_as_the_networks_own_and_are_kept(make, tmp_path):
 
 @torch.no_grad()
 def test_learned_noises_change_with_the_last_row_of_the_codes(tmp_path):
-    base, clip = tiny_mobile(seed=3), tiny_mobile(seed=3)
+    base = tiny_mobile(seed=3)
+    clip = tiny_mobile(seed=3)
     codes = tiny_codes(base, 2)
     [images] = clip.learn_noises([8], changes=1)
     images[1] = 1.0
@@ -55,7 +57,8 @@ def test_learned_noises_change_with_the_last_row_of_the_codes(tmp_path):
 
 
 def test_gradient_of_noises_that_change():
-    images, row = torch.randn(3, 2, 2, 4, dtype=torch.float64, requires_grad=True), torch.randn(2, 5).double()
+    images = torch.randn(3, 2, 2, 4, dtype=torch.float64, requires_grad=True)
+    row = torch.randn(2, 5).double()
     assert torch.autograd.gradcheck(lambda images: noise_at(images, row), images)
     plain = images[0] + row[:, 0, None, None, None] * images[1] + row[:, 1, None, None, None] * images[2]
     torch.testing.assert_close(noise_at(images, row), plain.permute(0, 3, 1, 2))
@@ -68,4 +71,5 @@ def test_edits_leave_learned_noises_as_they_are(tmp_path):
     assert torch.equal(apply(codes, tiny_generator())[0], codes + 1)
     generator = tiny_mobile()
     edited = apply(codes, generator)[0]
-    assert torch.equal(edited[:, :-1], codes[:, :-1] + 1) and torch.equal(edited[:, -1], codes[:, -1])
+    assert torch.equal(edited[:, :-1], codes[:, :-1] + 1)
+    assert torch.equal(edited[:, -1], codes[:, -1])

@@ -13,7 +13,8 @@ def test_start_near_zero_still_passes_gradients_to_every_layer() -> None:
     assert residual.abs().max() < 0.05
     residual.square().sum().backward()
     weights = [p for name, p in mapper.named_parameters() if name.endswith("weight")]
-    assert len(weights) == 12 and all(gradient(p).abs().max() > 0 for p in weights)
+    assert len(weights) == 12
+    assert all(gradient(p).abs().max() > 0 for p in weights)
 
 
 def test_levels_read_only_their_own_rows() -> None:
@@ -37,7 +38,8 @@ def test_each_feature_is_normalised_across_the_rows_of_its_level() -> None:
 @pytest.mark.parametrize("rows", [4, 6, 9, 18])
 def test_any_number_of_rows(rows: int) -> None:
     residual = LevelsMapper(8, rows)(torch.randn(2, rows, 8))
-    assert residual.shape == (2, rows, 8) and (residual.abs().amax(dim=(0, 2)) > 0).all()
+    assert residual.shape == (2, rows, 8)
+    assert (residual.abs().amax(dim=(0, 2)) > 0).all()
 
 
 def test_levels_that_are_off_leave_their_rows() -> None:

@@ -33,7 +33,8 @@ def test_the_head_renders_what_the_full_network_does(published):
     loaded = load_mobile_generator(entry("mobilestylegan-ffhq").path, HEAD_SIZE)
     noise = torch.randn(1, 512, generator=torch.Generator().manual_seed(0))
     codes = published.mapping(noise, 0.7, loaded.latent_avg)  # an ordinary face
-    small, large = loaded.generator.synthesis(codes), published.synthesis(codes)
+    small = loaded.generator.synthesis(codes)
+    large = published.synthesis(codes)
     assert 10 * torch.log10(4 / (small - F.avg_pool2d(large, 4)).square().mean()) > 28  # dB
 
 
@@ -81,7 +82,8 @@ def test_parameters_from_a_layer_on(first, tuned):
 
 
 def test_gradients_reach_all_codes_with_checkpoints_and_without():
-    generator, results = tiny_mobile(), []
+    generator = tiny_mobile()
+    results = []
     for checkpointing in (False, True):
         generator.checkpointing = checkpointing
         codes = tiny_codes(generator, 2).requires_grad_()

@@ -29,7 +29,8 @@ def test_equals_the_package(distance):
     theirs = lpips.LPIPS(net="alex", pnet_rand=True, verbose=False, spatial=True)
     keys = {key: "features." + key.split(".", 1)[1] for key in theirs.net.state_dict()}
     theirs.net.load_state_dict({key: random_alexnet()[name] for key, name in keys.items()})
-    x, y = images(0), images(1)
+    x = images(0)
+    y = images(1)
     with torch.no_grad():
         torch.testing.assert_close(spatial(distance, x, y), theirs(x, y), rtol=1e-4, atol=1e-6)
         theirs.spatial = False
@@ -37,7 +38,8 @@ def test_equals_the_package(distance):
 
 
 def test_cached_features_give_the_same_distance_at_any_size(distance):
-    x, y = images(0), images(1)
+    x = images(0)
+    y = images(1)
     with torch.no_grad():
         cached = distance.features(y)
         assert torch.equal(distance.distance_of_features(distance.features(x), cached), distance(x, y))

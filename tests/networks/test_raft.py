@@ -61,7 +61,8 @@ def test_takes_images_of_any_size(kind, size):
 @pytest.mark.parametrize("size", [128, 137])
 def test_cells_of_the_small_image_network_are_at_every_eighth_pixel(size):
     """Linear flow, sampled where the cells look, comes back exactly."""
-    network, truth = SmallImageRaftFlow(raft_small(weights=None)), moved_pair(size, 1.5)[2]
+    network = SmallImageRaftFlow(raft_small(weights=None))
+    truth = moved_pair(size, 1.5)[2]
     cells = network._prepare(torch.zeros(1, 3, size, size)).shape[-1] // 8
     position = 8 * pixel_grid(cells, cells, truth)
     turn = torch.tensor([[0.03, -0.02], [0.02, 0.01]])
@@ -97,7 +98,8 @@ def test_gradients_reach_the_images_and_not_the_weights(packaged):
     a.requires_grad_()
     forward, backward = packaged.pair(a, b)
     (forward + backward).square().mean().backward()
-    assert gradient(a).isfinite().all() and gradient(a).abs().sum() > 0
+    assert gradient(a).isfinite().all()
+    assert gradient(a).abs().sum() > 0
     assert not any(p.requires_grad for p in packaged.parameters())
 
 
@@ -110,7 +112,8 @@ def test_refinement_shrinks_an_error_of_half_a_pixel_to_a_tenth():
 
 
 def test_refinement_leaves_flow_where_the_image_is_flat():
-    flat, flow = torch.full((1, 3, 48, 48), 0.3), torch.full((1, 2, 48, 48), 1.5)
+    flat = torch.full((1, 3, 48, 48), 0.3)
+    flow = torch.full((1, 2, 48, 48), 1.5)
     torch.testing.assert_close(refine_flow(flow, flat, flat), flow)
 
 
@@ -123,7 +126,8 @@ def test_a_step_solves_the_normal_equations():
 
 
 def test_one_network_serves_two_threads_at_once():
-    network, together = RaftFlow(raft_small(), updates=1), Barrier(2, timeout=60)
+    network = RaftFlow(raft_small(), updates=1)
+    together = Barrier(2, timeout=60)
     pairs = torch.rand(2, 2, 1, 3, 128, 128) * 2 - 1
     alone = [network.pair(*pair) for pair in pairs]
 

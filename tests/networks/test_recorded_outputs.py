@@ -88,5 +88,6 @@ def computed() -> dict[str, Tensor]:
 
 @pytest.mark.parametrize("name", sorted(json.loads(RECORD.read_text(encoding="utf-8"))))
 def test_output_equals_the_record(name: str, computed: dict[str, Tensor]) -> None:
-    got, want = summary(computed[name]), json.loads(RECORD.read_text(encoding="utf-8"))[name]
+    got = summary(computed[name])
+    want = json.loads(RECORD.read_text(encoding="utf-8"))[name]
     assert got == pytest.approx(want, rel=1e-3, abs=1e-4 * max(map(abs, want)))

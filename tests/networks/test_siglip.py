@@ -21,7 +21,8 @@ NAMES = {
 def test_a_text_is_cut_into_its_most_likely_pieces():
     pieces = {"▁": (3, -2.0), "▁red": (4, -4.0), "▁hat": (5, -5.0), "re": (6, -1.0), "d": (7, -1.5), "s": (8, -3.0)}
     found = tokenize("Red, hats! é", pieces).tolist()
-    assert len(found) == LENGTH and found[:7] == [4, 5, 8, 3, UNKNOWN, END, END]
+    assert len(found) == LENGTH
+    assert found[:7] == [4, 5, 8, 3, UNKNOWN, END, END]
 
 
 @torch.no_grad()
@@ -29,12 +30,10 @@ def test_features_are_those_of_a_transformer(tmp_path):
     torch.manual_seed(0)
     layer = nn.TransformerEncoderLayer(WIDTH, 2, 256, 0.0, "gelu", 1e-6, batch_first=True, norm_first=True)
     network = nn.TransformerEncoder(layer, 2, enable_nested_tensor=False).eval()
-    words, places, norm, last = (
-        nn.Embedding(KNOWN, WIDTH),
-        torch.randn(LENGTH, WIDTH),
-        nn.LayerNorm(WIDTH, 1e-6),
-        nn.Linear(WIDTH, 24),
-    )
+    words = nn.Embedding(KNOWN, WIDTH)
+    places = torch.randn(LENGTH, WIDTH)
+    norm = nn.LayerNorm(WIDTH, 1e-6)
+    last = nn.Linear(WIDTH, 24)
     state = {"token_embedding.weight": words.weight, "positional_embedding": places}
     state |= norm.state_dict(prefix="ln_final.") | last.state_dict(prefix="text_projection.")
     for number, block in enumerate(network.layers):

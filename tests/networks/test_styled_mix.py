@@ -43,7 +43,8 @@ def test_its_gradients(noise_shape, frozen):
 def test_large_features_in_single_precision_agree_with_double_precision(batch):
     """Only these go through oneDNN."""
     shapes = (batch, 6, MIN_ROWS, 3), (5, 6), (batch, 6), (5,), (1, 5, MIN_ROWS, 3)
-    values, results = [torch.randn(shape, requires_grad=True) for shape in shapes], []
+    values = [torch.randn(shape, requires_grad=True) for shape in shapes]
+    results = []
     for dtype in (torch.float32, torch.float64):
         mixed = styled_mix(*(value.to(dtype) for value in values))
         results.append([mixed.float(), *torch.autograd.grad(mixed.square().mean(), values)])

@@ -27,8 +27,10 @@ def modulated_weights(layer: ModulatedConv2d, x: Tensor, w: Tensor) -> Tensor:
 @pytest.mark.parametrize(("kernel", "demodulate", "upsample"), [(3, True, False), (3, True, True), (1, False, False)])
 def test_scaling_activations_equals_modulating_weights(kernel, demodulate, upsample):
     layer = ModulatedConv2d(6, 5, kernel, 8, demodulate, upsample)
-    x, w = torch.randn(3, 6, 7, 7), torch.randn(3, 8, requires_grad=True)
-    actual, expected = layer(x, w), modulated_weights(layer, x, w)
+    x = torch.randn(3, 6, 7, 7)
+    w = torch.randn(3, 8, requires_grad=True)
+    actual = layer(x, w)
+    expected = modulated_weights(layer, x, w)
     torch.testing.assert_close(actual, expected, rtol=1e-5, atol=1e-5)
     upstream = torch.randn_like(actual)
     gradients = (torch.autograd.grad(output, (w, layer.weight), upstream) for output in (actual, expected))

@@ -23,10 +23,8 @@ def test_the_proxy_renders_the_generators_faces(family):
 
 @torch.no_grad()
 def test_a_window_is_a_part_of_the_proxy_image(family):
-    proxy, code, window = (
-        family.thumbnails(family.generator),
-        family.mean_code[None],
-        (slice(48, 108), slice(36, 92)),
-    )
+    proxy = family.thumbnails(family.generator)
+    code = family.mean_code[None]
+    window = (slice(48, 108), slice(36, 92))
     whole = proxy.synthesis(code)
     torch.testing.assert_close(proxy.render_window(code, *window), whole[(..., *window)], atol=0.02, rtol=0)

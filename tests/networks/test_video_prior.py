@@ -26,7 +26,8 @@ def test_any_size_comes_back_at_its_size(size):
 
 def test_weights_follow_the_seed():
     first, same, other = (VideoPriorNet(width=4, seed=seed).output.weight for seed in (1, 1, 2))
-    assert torch.equal(first, same) and not torch.equal(first, other)
+    assert torch.equal(first, same)
+    assert not torch.equal(first, other)
 
 
 def test_gradients_reach_every_weight():

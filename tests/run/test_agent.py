@@ -37,7 +37,9 @@ def test_other_arguments_are_kept(argument):
 @pytest.mark.parametrize("argument", ["--phase2={'steps': 20", "--phase2={'stepz': 20}", "--phase2={'steps': f()}"])
 def test_a_wrong_nested_parameter_is_one_error(argument, capsys, tmp_path):
     ended = train([argument], capsys, tmp_path)
-    assert ended.code and len(ended.errors) == 1 and "phase2" in ended.errors[0], ended.err
+    assert ended.code, ended.err
+    assert len(ended.errors) == 1, ended.err
+    assert "phase2" in ended.errors[0], ended.err
 
 
 @pytest.mark.parametrize(
@@ -53,5 +55,7 @@ def test_a_trial_warns_unless_it_logs_online(sweep_id, setting, warning, capsys,
     monkeypatch.setenv("WANDB_SWEEP_ID", sweep_id)
     monkeypatch.setattr(command, "run", run := Mock())
     ended = train([setting, "--phase2={'steps': 20}"], capsys, tmp_path)
-    assert ended.code == 0 and run.call_args.args[0].phase2.steps == 20
-    assert warning in ended.out and ended.out.count("WANDB_MODE=online") == bool(warning)
+    assert ended.code == 0
+    assert run.call_args.args[0].phase2.steps == 20
+    assert warning in ended.out
+    assert ended.out.count("WANDB_MODE=online") == bool(warning)

@@ -50,16 +50,15 @@ def test_every_option_is_accepted(option):
     group, name = option.split("=")
     config = parsed(f"{group}=[{name}]" if group == "baselines" else option, *required_settings(option))
     names = {"recipe": config.recipe.recipe, "trainer": config.trainer.name, "edit": config.edit.name}
-    assert config.phase in PHASES and (name in ("stack", "words") or names.get(group, name) == name)
+    assert config.phase in PHASES
+    assert name in ("stack", "words") or names.get(group, name) == name
 
 
 def test_defaults_need_no_account_and_no_extra_downloads():
     config = parsed()
     assert (config.family.name, config.recipe.recipe, config.phase) == ("mobile", "tempcons", "full")
-    assert (
-        config.official_weights() == ["alexnet", "mobilestylegan-ffhq", "face-mesh", "eye-landmarks"]
-        and config.composed["logger"]["wandb"] == "offline"
-    )
+    assert config.official_weights() == ["alexnet", "mobilestylegan-ffhq", "face-mesh", "eye-landmarks"]
+    assert config.composed["logger"]["wandb"] == "offline"
 
 
 def test_the_papers_values_by_domain_and_edit():
@@ -69,7 +68,8 @@ def test_the_papers_values_by_domain_and_edit():
     )
     for recipe in (smile, sketch, glasses):
         assert (recipe.lambda_eps, recipe.lambda_rf, recipe.lambda_r, recipe.visibility) == (10, 0.1, 200, 10)
-        assert recipe.lambda_target == recipe.lambda_sharp == 0 and recipe.pairs == "anchor"
+        assert recipe.lambda_target == recipe.lambda_sharp == 0
+        assert recipe.pairs == "anchor"
     assert (smile.alpha, sketch.alpha, glasses.alpha) == (0.04, 0.04, 0.12)
     assert (smile.lambda_photo, smile.lambda_m, smile.last_layer) == (1, 7.5, None)
     assert parsed("edit=eyeglasses", "family=ffhq").recipe == glasses
@@ -80,7 +80,8 @@ def test_the_papers_values_by_domain_and_edit():
 def test_the_familys_calibration_reaches_the_papers_recipe_and_the_command_line_wins():
     changed = ("edit=smile", "family.calibration.lambda_eps=3", "family.calibration.phase2_lr=0.5")
     for recipe in (parsed("recipe=paper", *changed).recipe, parsed("compare=paper", *changed).compare):
-        assert recipe is not None and (recipe.lambda_eps, recipe.phase2.lr, recipe.last_layer) == (3, 0.5, 6)
+        assert recipe is not None
+        assert (recipe.lambda_eps, recipe.phase2.lr, recipe.last_layer) == (3, 0.5, 6)
     assert parsed("recipe=paper", "lambda_eps=7", *changed).recipe.lambda_eps == 7
     assert parsed(*changed).recipe == parsed("edit=smile").recipe
 
@@ -150,7 +151,8 @@ def test_composed_settings_are_resolved_for_the_edit():
 
 def test_settings_are_kept_as_plain_values():
     composed = parsed("lambda_r=7", f"clip.path={Path('a b.mp4')}").composed
-    assert (composed["lambda_r"], composed["clip"]["path"]) == (7, "a b.mp4") and type(composed["clip"]) is dict
+    assert (composed["lambda_r"], composed["clip"]["path"]) == (7, "a b.mp4")
+    assert type(composed["clip"]) is dict
 
 
 @pytest.mark.parametrize(("has_bf16", "precision"), [(True, "bf16-mixed"), (False, "32-true")])
@@ -161,24 +163,30 @@ def test_half_precision_only_on_cpus_with_bf16(monkeypatch, has_bf16, precision)
 
 
 def test_all_frames_are_measured_if_asked_for():
-    assert parsed("metrics=all", "metrics.slice_row=0.5").renders_every_frame and not parsed().renders_every_frame
+    assert parsed("metrics=all", "metrics.slice_row=0.5").renders_every_frame
+    assert not parsed().renders_every_frame
 
 
 def test_a_setting_selects_reference_frames_and_the_name_of_the_recipe_does_not():
-    assert parsed("recipe=paper").renders_every_frame and parsed("recipe=released_code").renders_every_frame
+    assert parsed("recipe=paper").renders_every_frame
+    assert parsed("recipe=released_code").renders_every_frame
     assert not parsed("recipe=paper", "every_frame=false").renders_every_frame
     default = parsed()
     assert not replace(default, recipe=replace(default.recipe, recipe="mine")).renders_every_frame
 
 
 def test_the_budget_follows_the_device_unless_it_is_chosen(monkeypatch):
-    on_cpu, quick = compose("edit=nada_sketch"), compose("edit=nada_sketch", "budget=quick")
-    assert on_cpu == compose("edit=nada_sketch", "budget=standard") and on_cpu.recipe.phase2.growth
+    on_cpu = compose("edit=nada_sketch")
+    quick = compose("edit=nada_sketch", "budget=quick")
+    assert on_cpu == compose("edit=nada_sketch", "budget=standard")
+    assert on_cpu.recipe.phase2.growth
     monkeypatch.setattr("tempcons.networks.training.gpu.gpu_problem", lambda: None)
     on_gpu = compose("edit=nada_sketch")
     assert on_gpu == compose("edit=nada_sketch", "budget=thorough")
-    assert on_gpu.recipe.phase2.patch == on_gpu.mesh_recipe.phase2.patch == 1 and not on_gpu.recipe.thumbnails
-    assert compose("edit=nada_sketch", "budget=quick") == quick and not quick.recipe.phase2.growth
+    assert on_gpu.recipe.phase2.patch == on_gpu.mesh_recipe.phase2.patch == 1
+    assert not on_gpu.recipe.thumbnails
+    assert compose("edit=nada_sketch", "budget=quick") == quick
+    assert not quick.recipe.phase2.growth
 
 
 @pytest.mark.parametrize("setting", ["phase2.steps=7", "budget.out.phase2.steps=7"])

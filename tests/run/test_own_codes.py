@@ -45,7 +45,8 @@ FRAMES, CALLBACKS = 4, "_target_:pytorch_lightning.callbacks"
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory) -> Iterator[Path]:
-    folder, random = tmp_path_factory.mktemp("codes"), torch.Generator().manual_seed(0)
+    folder = tmp_path_factory.mktemp("codes")
+    random = torch.Generator().manual_seed(0)
     codes = torch.randn(1, 24, generator=random) + 0.2 * torch.randn(FRAMES, 24, generator=random)
     save_file({"w": codes}, folder / "codes.safetensors")
     np.save(folder / "spatial.npy", codes.view(-1, 2, 3, 4))
@@ -79,28 +80,36 @@ def test_a_sweep_gives_its_table_its_report_and_wandb_runs(folder, run, capsys, 
     monitor = "+callbacks.lr._target_=pytorch_lightning.callbacks.LearningRateMonitor"
     printed = run(f"-m codes=codes.safetensors lambda_r=1,900 alpha=0.04,0.12 sweep.name=s {monitor}")
     sweep = folder / "outputs" / "sweeps" / "s"
-    assert printed.count("phase 1: from the cache") == 2 and "<picture>" in (sweep / "report.html").read_text("utf-8")
+    assert printed.count("phase 1: from the cache") == 2
+    assert "<picture>" in (sweep / "report.html").read_text("utf-8")
     results = tempcons.read_metrics(sweep).query("is_result")
     assert results.e_warp.nunique() == 4
     for job in results.itertuples():
         logged = read_run(sweep / job.job)
-        assert logged.summary["e_warp"] == job.e_warp and "side_by_side" in logged.history[-1]
+        assert logged.summary["e_warp"] == job.e_warp
+        assert "side_by_side" in logged.history[-1]
     rates = pd.DataFrame(logged.history).dropna(subset="phase2-lr-Muon/pg1")
-    assert rates["phase2-step"].tolist() == [1, 2, 3] and logged.axes["phase2-*"] == "phase2-step"
+    assert rates["phase2-step"].tolist() == [1, 2, 3]
+    assert logged.axes["phase2-*"] == "phase2-step"
 
     command, _, header, *_ = train(["sweep", "table", str(sweep)], capsys, folder).out.splitlines()
-    assert "lambda_r" in header and command.startswith("`python train.py -m --config-dir=")
+    assert "lambda_r" in header
+    assert command.startswith("`python train.py -m --config-dir=")
     pasted = train(shlex.split(command.strip("`"))[2:], capsys, folder)
-    assert pasted.code == 0 and pasted.out.count("is already finished") == 4
+    assert pasted.code == 0
+    assert pasted.out.count("is already finished") == 4
 
 
 def test_a_run_with_a_source_loads_and_repeats(folder, run, capsys):
     printed = run("codes=codes.safetensors clip.path=source.mp4 clip.start=1 anchor=3 logger=csv stitch.detail=false")
     latest = (folder / "outputs" / "latest").resolve()
-    assert "warning: a run on your own codes ignores stitch.detail" in printed and "_codes_" in latest.name
-    assert settings_of(latest)["domain"]["name"] == "in" and read_all(latest / "input.mp4").shape == (3, 48, 64, 3)
+    assert "warning: a run on your own codes ignores stitch.detail" in printed
+    assert "_codes_" in latest.name
+    assert settings_of(latest)["domain"]["name"] == "in"
+    assert read_all(latest / "input.mp4").shape == (3, 48, 64, 3)
     result = tempcons.load(latest, import_module("toy").Toy())
-    assert result.frame_ids == [1, 2, 3] and result.metrics["source/e_warp"] > 0
+    assert result.frame_ids == [1, 2, 3]
+    assert result.metrics["source/e_warp"] > 0
     [stage] = (
         step for step in json.loads((latest / "manifest.json").read_bytes())["steps"] if step["step"] == "phase2"
     )
@@ -146,8 +155,11 @@ def test_codes_with_a_batch_axis_get_the_generators_shape_and_are_not_spatial(fo
 )
 def test_bad_input_gives_one_error_before_any_work(folder, run, arguments, message, tmp_path):
     [line] = run(f"{arguments} output.cache={tmp_path}", code=1).splitlines()
-    assert line.startswith("error: ") and message in line and len(line) < 250
-    assert not list(tmp_path.iterdir()) and not (folder / "it_ran").exists()
+    assert line.startswith("error: ")
+    assert message in line
+    assert len(line) < 250
+    assert not list(tmp_path.iterdir())
+    assert not (folder / "it_ran").exists()
 
 
 def test_callbacks_monitor_the_documented_keys_and_write_into_the_phases_folder(folder, run):
@@ -159,7 +171,9 @@ def test_callbacks_monitor_the_documented_keys_and_write_into_the_phases_folder(
     added = " ".join(f"+callbacks.{name}={{{CALLBACKS}.{rest}}}" for name, rest in callbacks.items())
     run(f"codes=codes.safetensors phase=generator phase2.epochs=9 phase2.steps=1 logger=csv hydra.run.dir=stop {added}")
     epochs = pd.read_csv(folder / "stop" / "epochs.csv")
-    assert len(epochs) == 2 and "loss" in epochs and "train/loss" not in epochs
+    assert len(epochs) == 2
+    assert "loss" in epochs
+    assert "train/loss" not in epochs
     assert {path.parent for path in (folder / "stop").rglob("*.ckpt")} == {folder / "stop" / "phase2" / "checkpoints"}
 
 
@@ -172,7 +186,8 @@ def test_the_trainers_take_one_gpu_or_all(option, devices, monkeypatch):
 
 
 def test_debug_shortens_every_inversion_and_recipe():
-    joint, paper = parsed("debug=default"), parsed("debug=default", "recipe=paper", "inversion=optimization")
+    joint = parsed("debug=default")
+    paper = parsed("debug=default", "recipe=paper", "inversion=optimization")
     assert (joint.clip.num_frames, joint.inversion.codes.steps, joint.mesh_recipe.phase2.steps) == (6, 2, 3)
     assert (paper.inversion.projection.steps, paper.recipe.phase1.epochs, paper.recipe.phase1.steps) == (6, 1, 3)
     assert parsed("debug=default", "family=ffhq", "edit=angry").inversion.pivotal.steps == 16

@@ -158,7 +158,8 @@ def run(tmp_path_factory):
 
     @cache
     def run_once(settings: str, cache_folder: Path = folder / "cache") -> Path:
-        config, output = parse(settings), tmp_path_factory.mktemp("run")
+        config = parse(settings)
+        output = tmp_path_factory.mktemp("run")
         pipeline.run_pipeline(replace(config, output=replace(config.output, cache=str(cache_folder))), output)
         return output
 
@@ -235,7 +236,8 @@ def test_a_change_without_effect_keeps_all_keys_and_results(run, reason, tmp_pat
 
 @pytest.mark.slow
 def test_a_change_after_phase_2_reaches_the_video_and_reuses_the_phases(run):
-    first, second = run(STYLE), run(f"{STYLE} residual_motion=false")
+    first = run(STYLE)
+    second = run(f"{STYLE} residual_motion=false")
     assert all(results(first)[name] != results(second)[name] for name in ("full.mp4", "metrics.json"))
     assert results(first)["phase2.mp4"] == results(second)["phase2.mp4"]
     assert results(first).keys() - results(second).keys() == {"moved.mp4"}
@@ -257,7 +259,8 @@ def test_every_setting_has_a_case():
     exempt = tuple(f"{name}." for names in WITHOUT_CASE.values() for name in names.split())
     names = setting_names(parsed("edit=nada_sketch").composed)
     missing = [name for name in names if name not in changed and not f"{name}.".startswith(exempt)]
-    assert len(names) > 100 and missing == []
+    assert len(names) > 100
+    assert missing == []
 
 
 # Some inputs are computed while a stage reads them, or are components. Their own keys have the code of these modules.
@@ -279,7 +282,8 @@ LISTENERS = {"tempcons.base.runtime.time_left", "tempcons.networks.training.run_
 
 
 def hashed_modules(module: str) -> set[str]:
-    names, pending = set(), [module]
+    names = set()
+    pending = [module]
     while pending:
         names.add(name := pending.pop())
         pending += set(code_hash._read_once(code_hash.ROOT, name)[1]) - names

@@ -23,14 +23,16 @@ def yuv_frame(colour, pixel_format):
 @pytest.mark.parametrize("colour", [Colour(BT601), Colour(BT709), Colour(BT709, full_range=True)], ids=str)
 def test_window_is_read_and_written_as_rgb_and_the_rest_is_unchanged(colour, pixel_format):
     decoded = yuv_frame(colour, pixel_format)
-    frame, untouched = YuvBuffer(decoded, colour), YuvBuffer(decoded, colour)
+    frame = YuvBuffer(decoded, colour)
+    untouched = YuvBuffer(decoded, colour)
     before = frame.read(WINDOW)
     assert np.abs(before - PIXELS[WINDOW].astype(int)).mean() < 1
     frame.write(WINDOW, before, (before + np.array([20, -10, 5])).astype(np.uint8))
     assert (frame.read(WINDOW) - before.astype(int))[3:-3, 3:-3].mean((0, 1)) == pytest.approx([20, -10, 5], abs=1.3)
     changed = frame.planes[0] != untouched.planes[0]
     changed[WINDOW] = False
-    assert not changed.any() and np.array_equal(frame.planes[1][:15], untouched.planes[1][:15])
+    assert not changed.any()
+    assert np.array_equal(frame.planes[1][:15], untouched.planes[1][:15])
     assert np.array_equal(YuvBuffer(decoded, colour).planes[0], untouched.planes[0]), "the decoder still needs it"
 
 
@@ -51,4 +53,5 @@ def test_rotated_video_is_read_upright(flags):
 def test_buffer_does_not_modify_its_input():
     frame = RgbBuffer(PIXELS)
     frame.write(WINDOW, frame.read(WINDOW), np.zeros_like(PIXELS[WINDOW]))
-    assert PIXELS.min() > 0 and not frame.pixels[WINDOW].any()
+    assert PIXELS.min() > 0
+    assert not frame.pixels[WINDOW].any()

@@ -58,7 +58,8 @@ def test_video_is_read_with_its_ids_and_times(video, read) -> None:
 
 
 def test_start_stride_and_count_keep_the_source_frame_ids(video, read) -> None:
-    whole, part = read(video, reader="pyav"), read(video, start=3, num_frames=3, stride=2, reader="pyav")
+    whole = read(video, reader="pyav")
+    part = read(video, start=3, num_frames=3, stride=2, reader="pyav")
     assert part.frame_ids.tolist() == [3, 5, 7]
     assert part.fps == 12.5
     np.testing.assert_allclose(part.timestamps_s, np.array([3, 5, 7]) / 25)
@@ -71,7 +72,8 @@ def test_readers_agree(tmp_path, read, pixel_format: str) -> None:
     texture = np.random.default_rng(0).integers(30, 226, (4, 6, 8, 3), dtype=np.uint8)
     frames = np.stack([cv2.resize(frame, (64, 48)) for frame in texture])
     video = encode(tmp_path / "a.mp4", frames, pixel_format=pixel_format)
-    decord, pyav = read(video, reader="decord"), read(video, reader="pyav")
+    decord = read(video, reader="decord")
+    pyav = read(video, reader="pyav")
     assert np.abs(decord.frames.array.astype(int) - pyav.frames.array).mean() < 0.1
 
 

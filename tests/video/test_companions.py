@@ -77,9 +77,8 @@ def read_subtitles(path: Path) -> dict[tuple[int, int], bytes]:
 def test_subtitles_chapters_title_date_and_languages_are_kept(tmp_path, suffix: str, subtitles: str) -> None:
     source = annotated_video(tmp_path / f"a.{suffix}", subtitles)
     path = write_video(tmp_path / "out.mp4", FRAMES, settings_like(source, 25, probe(source).timestamps_s))
-    assert read_subtitles(path) == read_subtitles(source) and list(read_subtitles(path).values()) == list(
-        TEXTS.values()
-    )
+    assert read_subtitles(path) == read_subtitles(source)
+    assert list(read_subtitles(path).values()) == list(TEXTS.values())
     with av.open(str(path)) as container:
         assert TAGS.items() - {("comment", "take 3")} <= container.metadata.items()
         assert container.metadata["comment"].endswith("; take 3")
@@ -131,7 +130,9 @@ def test_subtitles_and_chapters_are_shifted_to_the_part(tmp_path) -> None:
 def test_bitmap_subtitles_are_reported(tmp_path, caplog) -> None:
     with av.open(str(tmp_path / "a.mkv"), "w") as container:
         packet = av.Packet(b"picture")
-        packet.pts, packet.time_base, packet.stream = 0, MS, container.add_mux_stream("hdmv_pgs_subtitle")
+        packet.pts = 0
+        packet.time_base = MS
+        packet.stream = container.add_mux_stream("hdmv_pgs_subtitle")
         container.mux(packet)
     with caplog.at_level(logging.WARNING), av.open(str(tmp_path / "a.mkv")) as container:
         check_subtitles(container, tmp_path / "a.mkv")

@@ -55,7 +55,8 @@ def test_a_10_bit_video_keeps_its_luma_values(tmp_path, codec: str, options: dic
     change = first_luma(result) - first_luma(source)
     assert probe(result).codec == result_codec
     assert len(np.unique(first_luma(result))) > 0.9 * len(np.unique(first_luma(source)))
-    assert abs(change[:, 48:].mean()) < 0.3 and np.abs(change[:, 48:]).mean() < 0.6
+    assert abs(change[:, 48:].mean()) < 0.3
+    assert np.abs(change[:, 48:]).mean() < 0.6
     assert change[PATCH].mean() == pytest.approx(CHANGE * 876 / 255, abs=1)
 
 
@@ -71,9 +72,11 @@ def test_a_10_bit_video_keeps_its_luma_values(tmp_path, codec: str, options: dic
 )
 def test_other_deep_pixel_formats(tmp_path, codec: str, pixel_format: str, rotation: int) -> None:
     clip = read(encode(tmp_path / "a.mov", moving_square(3), pixel_format=pixel_format, codec=codec, rotation=rotation))
-    result, expected = write_edited(clip), clip.frames.take(slice(None)).astype(int)
+    result = write_edited(clip)
+    expected = clip.frames.take(slice(None)).astype(int)
     expected[:, *PATCH] += CHANGE
-    assert probe(result).depth == 10 and np.abs(read_all(result) - expected).mean() < 1.5
+    assert probe(result).depth == 10
+    assert np.abs(read_all(result) - expected).mean() < 1.5
 
 
 def test_a_deep_transparent_video_keeps_depth_and_alpha(tmp_path) -> None:
@@ -87,7 +90,8 @@ def test_a_deep_transparent_video_keeps_depth_and_alpha(tmp_path) -> None:
 def test_requested_8_bit_output_is_logged(tmp_path, caplog) -> None:
     with caplog.at_level(logging.INFO):
         result = write_edited(read(ten_bit_ramp(tmp_path / "a.mov", "prores_ks", {})), keep_depth=False)
-    assert probe(result).depth == 8 and "a.mov has 10 bits per channel; the result has 8" in caplog.text
+    assert probe(result).depth == 8
+    assert "a.mov has 10 bits per channel; the result has 8" in caplog.text
 
 
 def test_a_folder_of_16_bit_frames_gives_10_bits_or_all_16(tmp_path) -> None:
@@ -107,7 +111,9 @@ def test_a_folder_of_16_bit_frames_gives_10_bits_or_all_16(tmp_path) -> None:
 def test_tone_mapping_is_monotonic_neutral_and_keeps_alpha(transfer: int) -> None:
     ramp = np.arange(0, 2**16, 16, dtype=np.uint16).reshape(-1, 1, 1).repeat(4, 2)
     mapped = tone_map(ramp, transfer, primaries=9, deep=True).astype(int)
-    assert (np.diff(mapped[:, 0, 1]) >= 0).all() and mapped[0, 0, 1] == 0 and mapped[-1, 0, 1] > 65500
+    assert (np.diff(mapped[:, 0, 1]) >= 0).all()
+    assert mapped[0, 0, 1] == 0
+    assert mapped[-1, 0, 1] > 65500
     assert np.ptp(mapped[..., :3], axis=2).max() < 16
     np.testing.assert_array_equal(mapped[..., 3], ramp[..., 3])
 

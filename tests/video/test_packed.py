@@ -23,7 +23,8 @@ def test_large_frames_are_packed_and_read_back_exactly(tmp_path, monkeypatch) ->
     monkeypatch.setattr("tempcons.base.frames.PACKED_ABOVE", 0)
     write_frames(tmp_path / "f.npy", (20, 48, 64), (FRAMES[i : i + 3] for i in range(0, 20, 3)))
     [file] = tmp_path.iterdir()
-    assert file.suffix == ".nut" and file.stat().st_size < FRAMES.nbytes / 2
+    assert file.suffix == ".nut"
+    assert file.stat().st_size < FRAMES.nbytes / 2
     frames = Frames.open(tmp_path / "f.npy")
     assert (len(frames), frames.size) == (20, (48, 64))
     np.testing.assert_array_equal(np.stack(list(frames.stream())), FRAMES)

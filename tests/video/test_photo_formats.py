@@ -55,7 +55,8 @@ def test_rotated_photo_in_each_format(tmp_path, name: str, image_format: str, re
     options = {"exif": exif_with({ORIENTATION: 6, MAKE: "a camera"})} | ({} if "tif" in name else {"quality": 95})
     Image.fromarray(np.rot90(PHOTO)).save(tmp_path / name, image_format, **options)
     clip = read(tmp_path / name)
-    assert len(clip.frames) == 1 and difference(clip.frames.take(0), PHOTO) < 3
+    assert len(clip.frames) == 1
+    assert difference(clip.frames.take(0), PHOTO) < 3
     with Image.open(path := write_edited(clip)) as written:
         assert (path.name, written.size, dict(written.getexif())[MAKE]) == (result, (64, 48), "a camera")
         assert not {ORIENTATION, ExifTags.Base.StripOffsets} & set(written.getexif())
@@ -88,7 +89,8 @@ def test_an_animation_is_a_video_with_its_times(tmp_path, suffix: str, options: 
     np.testing.assert_array_equal(read(path, start=1, stride=2).frames.array, clip.frames.array[1::2])
     result = write_edited(clip)
     np.testing.assert_allclose(probe(result).timestamps_s, [0, 0.04, 0.08, 0.2, 0.24, 0.28], atol=1e-3)
-    assert result.name == "full.mp4" and difference(read_all(result)[:, *PATCH], FRAMES[:, *PATCH] + CHANGE) < 4
+    assert result.name == "full.mp4"
+    assert difference(read_all(result)[:, *PATCH], FRAMES[:, *PATCH] + CHANGE) < 4
 
 
 def test_a_transparent_animation_stays_transparent(tmp_path) -> None:
@@ -131,7 +133,8 @@ def test_the_gps_position_is_dropped_unless_asked(tmp_path, caplog, suffix: str,
 def linear_grey_profile() -> bytes:
     """Build a minimal ICC.1 monochrome display profile, whose tone curve is the identity."""
     header = bytearray(srgb_profile()[:128])
-    header[:4], header[16:20] = (156).to_bytes(4), b"GRAY"
+    header[:4] = (156).to_bytes(4)
+    header[16:20] = b"GRAY"
     return bytes(header) + struct.pack(">I4sII4s8x", 1, b"kTRC", 144, 12, b"curv")
 
 
@@ -207,6 +210,7 @@ def deep_file(path: Path, orientation: int) -> Path:
 def test_orientation_is_applied_to_16_bit_images(tmp_path, suffix: str, orientation: int) -> None:
     green = Image.fromarray(DEEP[..., 1])
     green.getexif()[ORIENTATION] = orientation
-    expected, path = np.asarray(ImageOps.exif_transpose(green)), deep_file(tmp_path / f"a.{suffix}", orientation)
+    expected = np.asarray(ImageOps.exif_transpose(green))
+    path = deep_file(tmp_path / f"a.{suffix}", orientation)
     np.testing.assert_array_equal(read_image(path, deep=True)[..., 1], expected)
     assert image_size(path) == expected.shape

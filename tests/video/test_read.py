@@ -114,7 +114,8 @@ def test_interlaced_videos_are_deinterlaced(tmp_path) -> None:
     fields[:, 1::2] = wide[1::2, 1::2]  # odd lines are half a frame later
     path = encode(tmp_path / "i.ts", fields, interlaced=True)
     decoded = read_all(path)
-    assert len(decoded) == 20 and len(probe(path).timestamps_s) == 20
+    assert len(decoded) == 20
+    assert len(probe(path).timestamps_s) == 20
     assert min(difference(decoded[5], moment) for moment in wide[10:12]) < 1.5 < difference(fields[5], wide[10])
     assert combing(decoded[5]) < 0.5 * combing(fields[5])
     assert "interlaced" in str(why_not_decord(probe(encode(tmp_path / "i.mp4", fields, interlaced=True))))
@@ -209,7 +210,8 @@ def test_video_of_varying_size_is_read_at_its_largest_size(tmp_path, codec: str,
     decoded = read_all(path)
     assert difference(decoded[:8], FRAMES[:8]) < 6
     assert difference(decoded[8:28], FRAMES) < 6
-    assert difference(decoded[28:, :, 20:44], FRAMES[:8, :, 16:40]) < 6 and decoded[28:, :, :18].max() < 8
+    assert difference(decoded[28:, :, 20:44], FRAMES[:8, :, 16:40]) < 6
+    assert decoded[28:, :, :18].max() < 8
     assert "change their size" in str(why_not_decord(probe(path)))
 
 

@@ -64,7 +64,8 @@ def write_source(path: Path, codec: str, frames: np.ndarray) -> None:
 
 
 def check_seeks(path: Path, random: np.random.Generator) -> None:
-    video, expected = probe(path), read_all(path)
+    video = probe(path)
+    expected = read_all(path)
     assert len(expected) == COUNT
     around_keyframe = range(3 * GOP - 3, 3 * GOP + 2)
     for first in [*around_keyframe, COUNT - 1, *random.integers(1, COUNT, SEEKS).tolist()]:

@@ -45,7 +45,8 @@ def test_sound_is_copied_bit_for_bit(tmp_path, suffix: str) -> None:
     source = encode(tmp_path / "s.mp4", FRAMES, sound_s=1.5)
     settings = VideoSettings(fps=25, source=Part(source))
     path = write_video(tmp_path / f"a{suffix}", FRAMES, settings)
-    expected, actual = sound_packets(source), sound_packets(path)
+    expected = sound_packets(source)
+    actual = sound_packets(path)
     assert len(expected) > 10
     assert [data for _, data in actual] == [data for _, data in expected]
     np.testing.assert_allclose([t for t, _ in actual], [t for t, _ in expected], atol=2e-3)
@@ -64,8 +65,10 @@ def test_sound_of_a_part_starts_with_the_part(tmp_path) -> None:
 def test_mp3_sound_is_copied(tmp_path, name: str) -> None:
     source = encode(tmp_path / name, FRAMES, codec="mpeg4", sound_s=0.8, sound_codec="libmp3lame", sound_rate=44100)
     assert list(playable_tracks(source).values()) == ["copy"]
-    expected, actual = sound_packets(source), sound_packets(rewrite(source, tmp_path / "out.mp4"))
-    assert len(expected) > 20 and [data for _, data in actual] == [data for _, data in expected]
+    expected = sound_packets(source)
+    actual = sound_packets(rewrite(source, tmp_path / "out.mp4"))
+    assert len(expected) > 20
+    assert [data for _, data in actual] == [data for _, data in expected]
 
 
 @pytest.mark.parametrize(
@@ -100,7 +103,8 @@ def unknown_second_track(path: Path) -> Path:
             if packet.dts is None:
                 continue
             copies = written[1:] if packet.stream.type == "audio" else written[:1]
-            data, times = bytes(packet), (packet.pts, packet.dts, packet.time_base)
+            data = bytes(packet)
+            times = (packet.pts, packet.dts, packet.time_base)
             for stream in copies:
                 copy = av.Packet(data)
                 copy.pts, copy.dts, copy.time_base = times
@@ -125,7 +129,8 @@ def test_undecodable_track_is_reported_and_dropped(tmp_path, caplog) -> None:
 def test_audio_before_the_first_frame_is_kept(tmp_path) -> None:
     source = encode(tmp_path / "s.mp4", FRAMES[:10], times=list(range(10, 20)), sound_s=0.8)
     path = rewrite(source, tmp_path / "out.mp4")
-    expected, actual = sound_packets(source), sound_packets(path)
+    expected = sound_packets(source)
+    actual = sound_packets(path)
     assert expected[0][0] < -0.35
     assert [data for _, data in actual] == [data for _, data in expected]
     np.testing.assert_allclose([t for t, _ in actual], [t for t, _ in expected], atol=2e-3)

@@ -32,4 +32,5 @@ def test_limits_are_checked_before_pytorch_is_imported(tmp_path, command):
     code = "import sys; sys.modules['torch'] = None; import tempcons.__main__ as m; m.main()"
     arguments = [command, encode(tmp_path / "a.mp4", moving_square(2)), tmp_path]
     done = subprocess.run([sys.executable, "-c", code, *arguments], cwd=ROOT, capture_output=True, text=True)
-    assert done.returncode == 1 and "67,240,000 pixels; the limit for a video frame is 67,108,864" in done.stderr
+    assert done.returncode == 1
+    assert "67,240,000 pixels; the limit for a video frame is 67,108,864" in done.stderr

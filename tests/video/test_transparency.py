@@ -45,7 +45,8 @@ def test_a_transparent_clip_stays_transparent(tmp_path, name: str, lossless: boo
     path = tmp_path / name
     source = write_video(path, iter(CUT_OUT), VideoSettings(25, crf=4)) if path.suffix else images(path)
     clip = read_clip(ClipConfig(str(source)), Cache(tmp_path / "cache"))
-    assert clip.has_alpha and np.abs(clip.frames.array.astype(int) - ON_GREY).mean() < 3
+    assert clip.has_alpha
+    assert np.abs(clip.frames.array.astype(int) - ON_GREY).mean() < 3
     edited = replace(clip, frames=Frames(np.ascontiguousarray(clip.frames.array[..., ::-1])))
     path = write_full(Targets(tmp_path / "out"), edited, clip, RenderConfig(False, lossless, 4), "smile")["full"]
     assert path.name == result
@@ -56,7 +57,8 @@ def test_a_transparent_clip_stays_transparent(tmp_path, name: str, lossless: boo
 
 def test_opaque_alpha_channel_is_not_transparency(tmp_path) -> None:
     source = encode(tmp_path / "a.mov", FRAMES, codec="png", pixel_format="rgba")
-    assert probe(source).has_alpha and not read_clip(ClipConfig(str(source)), Cache(tmp_path / "cache")).has_alpha
+    assert probe(source).has_alpha
+    assert not read_clip(ClipConfig(str(source)), Cache(tmp_path / "cache")).has_alpha
 
 
 def test_a_layer_turns_the_source_into_the_result(tmp_path) -> None:
@@ -69,7 +71,8 @@ def test_a_layer_turns_the_source_into_the_result(tmp_path) -> None:
     opacity = layers[..., 3:] / 255
     assert np.abs(opacity * layers[..., :3] + (1 - opacity) * before - after).max() <= 1
     assert (layers[:, 12:28, 22:38, 3] == 255).all()  # without holes
-    assert not layers[:, :, 50:].any() and not layers[:, 44:].any()
+    assert not layers[:, :, 50:].any()
+    assert not layers[:, 44:].any()
 
 
 def test_the_layer_is_prores_with_alpha(tmp_path) -> None:
@@ -83,4 +86,5 @@ def test_the_layer_is_prores_with_alpha(tmp_path) -> None:
     layers = np.stack(list(read_pyav(video, range(8)))).astype(float)
     opacity = layers[..., 3:] / 255
     assert np.abs(opacity * layers[..., :3] + (1 - opacity) * clip.frames.array - edited).mean() < 1
-    assert layers[:, 12:18, 12:18, 3].min() > 250 and layers[:, 30:, 40:, 3].max() == 0
+    assert layers[:, 12:18, 12:18, 3].min() > 250
+    assert layers[:, 30:, 40:, 3].max() == 0

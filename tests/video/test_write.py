@@ -145,7 +145,8 @@ def test_no_frames_and_mixed_sizes_are_refused(tmp_path) -> None:
 def test_side_by_side_has_both_and_a_strip_of_labels() -> None:
     joined = next(side_by_side({"source": Frames(FRAMES), "edited": Frames(FRAMES)}))
     strip = len(joined) - 48
-    assert strip > 0 and joined[:strip].max() > 200
+    assert strip > 0
+    assert joined[:strip].max() > 200
     np.testing.assert_array_equal(joined[strip:], np.hstack([FRAMES[0], FRAMES[0]]))
 
 
@@ -157,7 +158,8 @@ def test_side_by_side_refuses_unequal_numbers() -> None:
 def test_a_visible_label_changes_only_the_corner() -> None:
     (labelled,) = with_label(FRAMES[:1])
     changed = (labelled != FRAMES[0]).any(-1)
-    assert changed.any() and not changed[:24].any()
+    assert changed.any()
+    assert not changed[:24].any()
 
 
 def test_frames_written_in_batches_are_one_array(tmp_path) -> None:

@@ -55,7 +55,8 @@ def alexnet_features(network: FeatureDistance, images: Tensor) -> Tensor:
 def fit_classifier(network: FeatureDistance, photographs: Tensor, labels: Tensor) -> Callable[[Tensor], Tensor]:
     """Fit a classifier from uint8 images to labels (N, K) on half of the photographs; the rest sets its thresholds."""
     judge = Judge(partial(alexnet_features, network), photographs[::2], labels[::2], RIDGE)
-    scores, known = in_batches(judge, photographs[1::2]), labels[1::2].float()
+    scores = in_batches(judge, photographs[1::2])
+    known = labels[1::2].float()
     thresholds = (_mean_score(scores, known) + _mean_score(scores, 1 - known)) / 2
     return lambda images: in_batches(judge, images) > thresholds
 
@@ -96,7 +97,8 @@ def main() -> None:
 
     assert family.encoder is not None
     codes = in_batches(family.encoder, portraits[: args.faces])
-    before, table = classify(render(family, codes)), {}
+    before = classify(render(family, codes))
+    table = {}
     for edit, (label, wanted, correlated) in EDITS.items():
         after = classify(render(family, codes, edit))
         others = after.columns.difference([label, *correlated])

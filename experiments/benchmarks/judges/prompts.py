@@ -71,7 +71,8 @@ def head_crops(clip: Clip, person: Person) -> np.ndarray:
     """Crop the head in the first and the last frame; (2, CROP_PX, CROP_PX, 3) uint8."""
     crops = []
     for index in (0, len(person.geometry) - 1):
-        quad, frame_id = person.geometry.head(index).quad, person.aligned.frame_ids[index]
+        quad = person.geometry.head(index).quad
+        frame_id = person.aligned.frame_ids[index]
         frame = clip.frames.take(int(np.searchsorted(clip.frame_ids, frame_id)))
         crops.append(crop_with_hair(frame, quad))
     return np.stack(crops)
@@ -82,9 +83,12 @@ def change_outside(region: str, person: Person, edited: Clip) -> float:
 
     The parts are the face's halves, the hair and the background, each without its border.
     """
-    head, source = person.geometry.head(0), person.clip.frames.take(0)
-    crop, height = WideCrop.from_frame(head, RgbBuffer(source)), load_template().shape[:, 1]
-    size, to_source = source.shape[:2], crop_to_source(crop.quad, len(crop.pixels))
+    head = person.geometry.head(0)
+    source = person.clip.frames.take(0)
+    crop = WideCrop.from_frame(head, RgbBuffer(source))
+    height = load_template().shape[:, 1]
+    size = source.shape[:2]
+    to_source = crop_to_source(crop.quad, len(crop.pixels))
     hair, background = (
         cv2.warpAffine(mask, to_source, size[::-1]) for mask in (crop.masks.hair, crop.masks.background)
     )
@@ -97,7 +101,8 @@ def change_outside(region: str, person: Person, edited: Clip) -> float:
         "hair": hair,
         "background": background * (hair < 0.1),
     }
-    change, border = edited.frames.take(0).astype(np.float32) - source, disc(round(BORDER * head.pose.scale) | 1)
+    change = edited.frames.take(0).astype(np.float32) - source
+    border = disc(round(BORDER * head.pose.scale) | 1)
     outside = ["background"] if region == "person" else [name for name in parts if region not in name]
     masks = [cv2.erode(parts[name], border) > 0.8 for name in outside]
     return max(float(np.abs(change[mask].mean(0)).max()) for mask in masks if mask.any())
@@ -105,7 +110,8 @@ def change_outside(region: str, person: Person, edited: Clip) -> float:
 
 def try_prompt(prompt: str, config: Config, person: Person, context: Context) -> tuple[Clip, bool]:
     """Return the composited clip, and whether the run warned."""
-    warnings, logger = BufferingHandler(1000), logging.getLogger("tempcons")
+    warnings = BufferingHandler(1000)
+    logger = logging.getLogger("tempcons")
     warnings.setLevel(logging.WARNING)
     logger.addHandler(warnings)
     try:
@@ -134,7 +140,8 @@ def main() -> None:
     clips, settings = split_settings(options.arguments)
     keep_freed_memory()
     fetch([JUDGE, "siglip-text", "siglip-pieces"])
-    judge, rows = load_clip(registry.require([JUDGE])[JUDGE]), []
+    judge = load_clip(registry.require([JUDGE])[JUDGE])
+    rows = []
     judge.prompts = ["{}".format, "a photo of {}".format]
     texts = torch.stack([judge.text(prompt) for prompt in PROMPTS])
     texts = torch.nn.functional.normalize(texts - judge.text("a person"), dim=1)
@@ -144,7 +151,8 @@ def main() -> None:
         family = load_family(config.family, torch.device("cpu"), config.inversion.encoder)
         context = Context(family, cache, config.trainer, config.seed, lambda phase: [], 0)
         person = invert_person(config, read_clip(config.clip, cache), context)
-        before, tiles = head_crops(person.clip, person), []
+        before = head_crops(person.clip, person)
+        tiles = []
         for prompt in PROMPTS:
             clip, has_warned = try_prompt(prompt, config, person, context)
             after = head_crops(clip, person)

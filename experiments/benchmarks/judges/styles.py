@@ -78,7 +78,8 @@ def main() -> None:
     parser.add_argument("--sheet", type=Path, help="a picture of the first faces in all styles")
     args = parser.parse_args()
     keep_freed_memory()
-    score, (base, mean) = load_judges(), load_base(HEAD_SIZE)
+    score = load_judges()
+    base, mean = load_base(HEAD_SIZE)
 
     def count_right(crops: list[np.ndarray], name: str) -> dict[tuple[str, str], int]:
         images = torch.from_numpy(np.stack(crops)).permute(0, 3, 1, 2) / 127.5 - 1

@@ -61,8 +61,10 @@ def main() -> None:
     generator = family.stylegan("this script")
     codes = generator.sample_codes(FACES, torch.Generator().manual_seed(1))
     codes = torch.lerp(family.mean_code, codes, TRUNCATION)
-    rows, table = [render(codes, generator)], {}
-    before, feature = clip.images(rows[0]), cache(clip.text)
+    rows = [render(codes, generator)]
+    table = {}
+    before = clip.images(rows[0])
+    feature = cache(clip.text)
     for text in args.texts:
         edit = compose(f"edit={text}").edit
         apply = load_edit(edit, family).apply

@@ -48,7 +48,9 @@ class LabelledFrames(NamedTuple):
 
 def label_frames(data: Path, portraits: Path, hair: Path, split: str) -> LabelledFrames:
     """Label the "training" or "test" pictures of ``PICTURES``; ``data`` has the clips at any depth."""
-    teacher, hair_network, rows = Teacher(TEACHER_PX), LiteNetwork(hair.read_bytes()), []
+    teacher = Teacher(TEACHER_PX)
+    hair_network = LiteNetwork(hair.read_bytes())
+    rows = []
     for entry, frame in _read_pictures(data, portraits, split):
         points = search_thoroughly(RgbBuffer(frame), 0, 0)[0].mesh.measurement.points
         size = np.array(frame.shape[1::-1])
@@ -88,11 +90,14 @@ def _label(
     has_hair: bool,
 ) -> WideMasks:
     """Label a picture (S, S, 3) uint8 from front to back, given its mesh and boxes (K, 2, 2) in px."""
-    shape, image = pixels.shape[:2], pixels / np.float32(255)
-    outline, cheeks = silhouette(points, shape), fill_polygon(points[CHEEKS_AND_NOSE], shape) > 0.5
+    shape = pixels.shape[:2]
+    image = pixels / np.float32(255)
+    outline = silhouette(points, shape)
+    cheeks = fill_polygon(points[CHEEKS_AND_NOSE], shape) > 0.5
     image **= min(float(np.log(FACE_BRIGHTNESS) / np.log(image[cheeks].mean())), 1)
     teacher.set_image(image)
-    small, nothing = resized_square(image, MASK_PX), np.zeros(shape, np.float32)
+    small = resized_square(image, MASK_PX)
+    nothing = np.zeros(shape, np.float32)
     rough = WideMasks(
         *(cv2.resize(mask, shape) for mask in cv2.split(parse(load_parser(len(WideMasks._fields)), 255 * small)))
     )
@@ -115,5 +120,6 @@ def _label(
     free *= 1 - hair
     bare = np.maximum(outline, np.sqrt(rough.skin) * skin_likeness(image, cheeks)) * free * person
     skin = np.maximum(teacher.refine(bare, spread_points(hair > 0.5, 2)), bare > 0.7) * free
-    face, background = outline * free, free * (1 - np.max([person, skin, outline], 0))
+    face = outline * free
+    background = free * (1 - np.max([person, skin, outline], 0))
     return WideMasks(face, hair, occluder, nothing, np.maximum(skin * (1 - outline), hands), headwear, background)

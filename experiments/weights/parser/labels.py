@@ -91,18 +91,23 @@ def label_portrait(
     network: LiteNetwork, pixels: np.ndarray, points: np.ndarray, hat_score: float, has_beard: bool
 ) -> tuple[np.ndarray, np.ndarray]:
     """Return the masks and weights (S, S, 4) in [0, 1] of a portrait (S, S, 3) uint8; see :class:`Portraits`."""
-    template, image = load_template(), pixels / np.float32(255)
-    pose, cheeks = template.pose_of(points), fill_polygon(points[CHEEKS_AND_NOSE], SHAPE) > 0.5
+    template = load_template()
+    image = pixels / np.float32(255)
+    pose = template.pose_of(points)
+    cheeks = fill_polygon(points[CHEEKS_AND_NOSE], SHAPE) > 0.5
     bright = image ** min(float(np.log(FACE_BRIGHTNESS) / np.log(image[cheeks].mean().clip(0.02, 0.9))), 1)
-    hair, face = predict_hair(network, bright), silhouette(points, SHAPE)
+    hair = predict_hair(network, bright)
+    face = silhouette(points, SHAPE)
     person = np.maximum(predict_person(bright), face)
     hair *= ramp(cv2.dilate(person, disc(5)), (0.1, 0.5))
     person = np.maximum(person, hair)
     rows, columns = np.indices(SHAPE, np.float32)
-    centre, down = pose.to_image(np.array([0, 0, 0.4])), pose.rotation[:2, 1] / pose.scale
+    centre = pose.to_image(np.array([0, 0, 0.4]))
+    down = pose.rotation[:2, 1] / pose.scale
     height = (columns - centre[0]) * down[0] + (rows - centre[1]) * down[1]
 
-    hair_weight, headwear = 0.2 + 0.8 * np.abs(2 * hair - 1), np.zeros(SHAPE)
+    hair_weight = 0.2 + 0.8 * np.abs(2 * hair - 1)
+    headwear = np.zeros(SHAPE)
     likeness = skin_likeness(image, cheeks)
     if hair[cheeks].mean() > MAX_HAIR_ON_SKIN:
         hair, hair_weight = hair * (1 - face), np.maximum(face * (height > -0.3), 1 - hair)
@@ -139,9 +144,11 @@ def find_hands(pixels: np.ndarray) -> list[np.ndarray]:
 @torch.no_grad()
 def label_portraits(folder: Path, teacher: Path, every: int) -> Portraits:
     """Label those of every ``every``-th portrait that show one face and no hand, which would be labelled as face."""
-    hair_network, mesh_network = LiteNetwork(teacher.read_bytes()), mesh.load_face_mesh()
+    hair_network = LiteNetwork(teacher.read_bytes())
+    mesh_network = mesh.load_face_mesh()
     initial_mesh = load_template().shape * SIZE / 4 + [SIZE / 2, 0.47 * SIZE, 0]
-    (images, rows), encoder = read_faces(folder, every), load_own_encoder()[0]
+    images, rows = read_faces(folder, every)
+    encoder = load_own_encoder()[0]
     classifier = load_asset("attributes", "classifiers").tensors["hat"]
     hat_scores = in_batches(lambda batch: attribute_features("hat", encoder, batch) @ classifier, images)
     kept = []

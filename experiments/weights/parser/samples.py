@@ -99,7 +99,8 @@ def augment_lighting(image: np.ndarray, random: Generator) -> np.ndarray:
     grey = (image @ np.full(3, 1 / 3, np.float32))[..., None]
     image = grey + (image - grey) * np.float32(0 if random.random() < 0.12 else random.uniform(0.6, 1.3))
     if random.random() < 0.15:
-        kernel, blur_vector = np.zeros((13, 13), np.float32), random.uniform(1, 6) * unit_vector(random.normal(0, 0.7))
+        kernel = np.zeros((13, 13), np.float32)
+        blur_vector = random.uniform(1, 6) * unit_vector(random.normal(0, 0.7))
         cv2.line(kernel, tuple(np.rint(6 - blur_vector).astype(int)), tuple(np.rint(6 + blur_vector).astype(int)), 1)
         image = cv2.filter2D(image, -1, kernel / kernel.sum())
     if random.random() < 0.12:
@@ -137,7 +138,8 @@ def random_view(random: Generator, zoom: float) -> np.ndarray:
 
 def add_locks(sample: Sample, random: Generator) -> None:
     """Add loose locks in the colour of the person's hair, behind face and neck."""
-    hair, unit = sample.masks[..., HAIR], load_template().pose_of(sample.points).scale
+    hair = sample.masks[..., HAIR]
+    unit = load_template().pose_of(sample.points).scale
     if (hair > 0.8).sum() > unit**2:
         colours = np.median(sample.image[hair > 0.8], axis=0) * np.exp(0.25 * smooth_noise(random, 70))[..., None]
         behind = (1 - sample.masks[..., :BACKGROUND].sum(2)).clip(0)
@@ -146,7 +148,9 @@ def add_locks(sample: Sample, random: Generator) -> None:
 
 def add_occluders(sample: Sample, sources: Sources, random: Generator) -> None:
     """Paste up to two hands or objects onto the face or its outline."""
-    points, skin, unit = sample.points, sample.skin, load_template().pose_of(sample.points).scale
+    points = sample.points
+    skin = sample.skin
+    unit = load_template().pose_of(sample.points).scale
     for _ in range(random.choice([0, 0, 0, 1, 1, 1, 1, 2])):
         position = points[random.choice(mesh.OUTLINE[5:-5] if random.random() < 0.6 else mesh.POINTS), :2]
         kind = random.choice(8 * ["hand"] + 7 * ["object"] + ["blob", "blob", "slab", "stick", "mask", "hat", "scarf"])
@@ -210,11 +214,14 @@ def frame_sample(sources: Sources, index: int, random: Generator) -> Sample:
 def portrait_sample(sources: Sources, index: int, random: Generator) -> Sample:
     """Return a head crop of a portrait, or a wide crop with a rendered shirt, recoloured and occluded."""
     portraits = sources.portraits
-    image, points = portraits.images[index] / np.float32(255), portraits.meshes[index]
-    masks, weights = np.zeros((*X.shape, len(CLASSES)), np.float32), np.ones((*X.shape, len(CLASSES)), np.float32)
+    image = portraits.images[index] / np.float32(255)
+    points = portraits.meshes[index]
+    masks = np.zeros((*X.shape, len(CLASSES)), np.float32)
+    weights = np.ones((*X.shape, len(CLASSES)), np.float32)
     for array, stored in ((masks, portraits.masks), (weights, portraits.weights)):
         array[..., [HAIR, SKIN, HEADWEAR, BACKGROUND]] = stored[index] / np.float32(255)
-    hair, outline = masks[..., HAIR].copy(), silhouette(points, X.shape)
+    hair = masks[..., HAIR].copy()
+    outline = silhouette(points, X.shape)
     masks[..., FACE] = outline * (1 - hair)
     if random.random() < 0.5:  # otherwise smooth skin would be mistaken for a pasted object
         image = cv2.bilateralFilter(image, 5, random.uniform(0.05, 0.3), 3)

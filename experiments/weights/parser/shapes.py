@@ -27,7 +27,8 @@ def smooth_noise(random: Generator, cells: int | np.integer) -> np.ndarray:
 
 def stroke(points: np.ndarray, width: float, closed: bool = False) -> np.ndarray:
     """Rasterise a line through points (K, 2+) as a mask, at twice the size to allow fractional widths."""
-    canvas, corners = np.zeros((2 * SIZE, 2 * SIZE), np.uint8), ((2 * points[:, :2] + 0.5) * 2**SHIFT).astype(np.int32)
+    canvas = np.zeros((2 * SIZE, 2 * SIZE), np.uint8)
+    corners = ((2 * points[:, :2] + 0.5) * 2**SHIFT).astype(np.int32)
     cv2.polylines(canvas, [corners], closed, 255, max(1, round(2 * width) - 1), cv2.LINE_AA, SHIFT)
     return cv2.resize(canvas, (SIZE, SIZE), interpolation=cv2.INTER_AREA) / np.float32(255)
 
@@ -67,7 +68,9 @@ def place_cutout(
 
 def loose_locks(random: Generator, hair: np.ndarray, centre: np.ndarray, unit: float) -> np.ndarray:
     """Return a mask of locks that leave the hair away from the face's centre (2,), and then hang down."""
-    roots, mask, width = np.argwhere(hair > 0.5)[:, ::-1], np.zeros_like(X), random.uniform(0.07, 0.18) * unit
+    roots = np.argwhere(hair > 0.5)[:, ::-1]
+    mask = np.zeros_like(X)
+    width = random.uniform(0.07, 0.18) * unit
     behind_jaw = centre + unit * random.uniform([0.5, 0.3], [1.0, 0.9], (3, 2)) * [[1, 1], [-1, 1], [1, 1]]
     for root in (*random.choice(roots, random.integers(3, 12)), *behind_jaw):
         outwards = (root - centre) / (np.linalg.norm(root - centre) + 1) * random.random()
@@ -110,7 +113,8 @@ def object_image(random: Generator, portraits: Portraits, skin: np.ndarray) -> n
     """Return a random texture: a plain colour, skin colour, or an enlarged corner of another photograph."""
     kind = random.random()
     if kind < 0.5:
-        side, other = int(random.integers(24, 44)), portraits.images[random.integers(len(portraits.images))]
+        side = int(random.integers(24, 44))
+        other = portraits.images[random.integers(len(portraits.images))]
         corner = other[:: random.choice([-1, 1]), :: random.choice([-1, 1])][:side, :side] / np.float32(255)
         tiled = np.pad(corner, [(0, side), (0, side), (0, 0)], "reflect")
         return cv2.resize(tiled, (SIZE, SIZE)) * np.exp(random.normal(0, 0.25, 3))
@@ -144,8 +148,10 @@ def cloth_image(random: Generator, darkest: float) -> np.ndarray:
 
 def torso_mask(random: Generator, chin: np.ndarray, zoom: float) -> np.ndarray:
     """Return the mask of a shirt with a neckline, below a chin (2,) of a portrait that is scaled by ``zoom``."""
-    across, below = np.abs((X - chin[0]) / zoom - random.normal(0, 6)), (Y - chin[1]) / zoom
-    slope, width = random.uniform(0.1, 0.4), random.uniform(34, 52)
+    across = np.abs((X - chin[0]) / zoom - random.normal(0, 6))
+    below = (Y - chin[1]) / zoom
+    slope = random.uniform(0.1, 0.4)
+    width = random.uniform(34, 52)
     shoulders = below - random.uniform(-10, 8) - slope * across - (across / width) ** 5
     neckline = below - random.uniform(10, 45) * (1 - (across / random.uniform(18, 34)) ** random.uniform(1, 3))
     return np.minimum(shoulders, neckline).clip(0, 1)
@@ -153,13 +159,18 @@ def torso_mask(random: Generator, chin: np.ndarray, zoom: float) -> np.ndarray:
 
 def random_glasses(random: Generator, points: np.ndarray) -> np.ndarray:
     """Return a mask of random rims, bridge and arms, in the pose of a mesh (468, 3)."""
-    pose, angles = load_template().pose_of(points), np.linspace(0, 2 * np.pi, 32, endpoint=False)
-    width, height, power = random.uniform(0.36, 0.47), random.uniform(0.22, 0.42), random.uniform(0.45, 1)
+    pose = load_template().pose_of(points)
+    angles = np.linspace(0, 2 * np.pi, 32, endpoint=False)
+    width = random.uniform(0.36, 0.47)
+    height = random.uniform(0.22, 0.42)
+    power = random.uniform(0.45, 1)
     lens = (np.sign(unit_vector(angles)) * np.abs(unit_vector(angles)) ** power).T * [width, height]
     centre = np.array([width + random.uniform(0.09, 0.15), random.uniform(0, 0.2), random.uniform(-0.5, -0.3)])
     hinge = centre + np.array([width + 0.05, -height * random.uniform(0.2, 0.8), 0.1])
     ear = np.array([random.uniform(1.12, 1.3), random.uniform(-0.15, 0.15), random.uniform(1.0, 1.5)])
-    thickness, mask, face = random.uniform(0.025, 0.11) * pose.scale, np.zeros_like(X), silhouette(points, X.shape)
+    thickness = random.uniform(0.025, 0.11) * pose.scale
+    mask = np.zeros_like(X)
+    face = silhouette(points, X.shape)
     for side in ([1, 1, 1], [-1, 1, 1]):
         rim = pose.to_image((centre + np.pad(lens, [(0, 0), (0, 1)])) * side)
         bridge = pose.to_image(

@@ -21,7 +21,8 @@ class Teacher:
         config = Sam2Config.from_pretrained(MODEL)
         config.prompt_encoder_config.image_size = size
         config.vision_config.backbone_feature_sizes = [[size // stride] * 2 for stride in (4, 8, 16)]
-        self.size, self.network = size, Sam2Model.from_pretrained(MODEL, config=config).eval().requires_grad_(False)
+        self.size = size
+        self.network = Sam2Model.from_pretrained(MODEL, config=config).eval().requires_grad_(False)
 
     def set_image(self, image: np.ndarray) -> None:
         """Encode the picture (S, S, 3) in [0, 1] that the following prompts refer to."""
@@ -33,7 +34,8 @@ class Teacher:
 
         The prompts are the rough mask's box, ``count`` points in it, and points ``outside`` (K, 2) of it.
         """
-        is_inside, zoom = rough > 0.5, self.size / len(rough)
+        is_inside = rough > 0.5
+        zoom = self.size / len(rough)
         if not is_inside.any():
             return 0 * rough
         left, top, width, height = cv2.boundingRect(is_inside.view(np.uint8))
@@ -53,7 +55,9 @@ class Teacher:
 def spread_points(mask: np.ndarray, count: int) -> np.ndarray:
     """Return ``count`` points (K, 2) that are deep within a bool mask and far from each other; none if it is empty."""
     depth = cv2.distanceTransform(np.pad(mask, 1).view(np.uint8), cv2.DIST_L2, 3)[1:-1, 1:-1]
-    (rows, columns), distance, points = np.indices(mask.shape), np.full(mask.shape, len(mask)), []
+    rows, columns = np.indices(mask.shape)
+    distance = np.full(mask.shape, len(mask))
+    points = []
     for _ in range(count if mask.any() else 0):
         y, x = np.unravel_index((depth**2 * distance).argmax(), mask.shape)
         distance = np.minimum(distance, np.hypot(columns - x, rows - y))

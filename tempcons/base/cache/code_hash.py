@@ -75,7 +75,8 @@ def _hash_foreign(location: Path, module: str) -> str:
 
 def _hash_imports(root: Path, module: str, read: Callable[[Path, str], tuple[str, list[str]]]) -> str:
     hashes: dict[str, str] = {}
-    pending, is_ours = [module], module.partition(".")[0] == PACKAGE
+    pending = [module]
+    is_ours = module.partition(".")[0] == PACKAGE
     while pending:
         name = pending.pop()
         if name not in hashes:

@@ -29,7 +29,8 @@ def describe(value: Any) -> Any:
     A dataclass is described by all fields that its comparison uses, so a new field can't be forgotten. A class can
     describe itself instead, with a method ``cache_key()``. Any other object, such as a path, is described by its text.
     """
-    torch, networks = sys.modules.get("torch"), dict[int, str]()  # without torch, there are no tensors either
+    torch = sys.modules.get("torch")  # without torch, there are no tensors either
+    networks = dict[int, str]()
 
     def convert(value: Any) -> Any:
         if isinstance(value, PLAIN):

@@ -10,7 +10,8 @@ log = logging.getLogger(__name__)
 
 def point_latest(folder: Path, root: Path) -> None:
     """Point ``ROOT/latest`` at a finished run's folder, unless another kind of file has that name."""
-    latest, temporary = root / "latest", root / f".latest.{os.getpid()}"
+    latest = root / "latest"
+    temporary = root / f".latest.{os.getpid()}"
     if os.path.lexists(latest) and not leads_to_run(latest):
         log.warning("%s isn't a link to a run; it stays as it is", latest)
         return

@@ -34,7 +34,8 @@ def track(iterable: Iterable[Item], description: str, total: int | None = None) 
 @shared_context
 def show_progress() -> Iterator[None]:
     """Show the package's log during a call from Python, unless the caller has given the logger "tempcons" a level."""
-    package, handler = logging.getLogger("tempcons"), logging.StreamHandler()
+    package = logging.getLogger("tempcons")
+    handler = logging.StreamHandler()
     with ExitStack() as restore:
         if not package.level:
             package.setLevel(logging.INFO)

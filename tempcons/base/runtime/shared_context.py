@@ -11,7 +11,9 @@ def shared_context(generator: Callable[[], Iterator[None]]) -> Callable[[], _Gen
 
     The generator never sees an exception, so the code after its ``yield`` always runs.
     """
-    lock, stack, users = Lock(), ExitStack(), 0
+    lock = Lock()
+    stack = ExitStack()
+    users = 0
 
     @contextmanager
     @wraps(generator)

@@ -32,7 +32,8 @@ def logged_stage(name: str, note: str | Callable[[], str] = "") -> Iterator[None
         yield
         return
     events: set[type[Event]] = set()
-    began, token = time.monotonic(), _is_in_stage.set(True)
+    began = time.monotonic()
+    token = _is_in_stage.set(True)
     try:
         with subscribe(lambda event: events.add(type(event))):
             yield

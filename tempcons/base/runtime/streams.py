@@ -17,7 +17,8 @@ Result = TypeVar("Result")
 
 def prefetch(items: Iterable[Item], depth: int = 3) -> Generator[Item, None, None]:
     """Yield the items, while another thread prepares up to ``depth`` of them in advance. No item may be None."""
-    source, thread = iter(items), ThreadPoolExecutor(1)
+    source = iter(items)
+    thread = ThreadPoolExecutor(1)
     try:
         pending = deque(thread.submit(next, source, None) for _ in range(depth))
         while (item := pending.popleft().result()) is not None:
@@ -80,7 +81,8 @@ def opencv_in_one_thread() -> Iterator[None]:
 
 def with_lookahead(items: Iterable[Item]) -> Iterator[tuple[Item, Callable[[], Iterator[Item]]]]:
     """Yield each item with a function that peeks at the later ones. Only those that are peeked at are buffered."""
-    source, buffered = iter(items), deque[Item]()
+    source = iter(items)
+    buffered = deque[Item]()
 
     def later() -> Iterator[Item]:
         yield from list(buffered)

@@ -60,7 +60,8 @@ def sum_in_threads(*terms: tuple[Callable[[Tensor], Tensor], Tensor]) -> Tensor:
     precision = torch.get_autocast_dtype("cpu"), torch.is_autocast_enabled("cpu")
 
     def value_and_gradient(term: tuple[Callable[[Tensor], Tensor], Tensor]) -> tuple[Tensor, Tensor]:
-        loss, x = term[0], term[1].detach().requires_grad_(True)
+        loss = term[0]
+        x = term[1].detach().requires_grad_(True)
         with torch.autocast("cpu", *precision):
             value = loss(x)
         return value.detach(), torch.autograd.grad(value, x)[0]
@@ -79,7 +80,8 @@ def stop_workers() -> None:
 @cache
 def _workers(count: int, threads: int) -> ThreadPoolExecutor:
     """Return ``count`` workers that divide ``threads`` PyTorch threads; cached, as each sets up its own kernels."""
-    workers, barrier = ThreadPoolExecutor(count), Barrier(count)
+    workers = ThreadPoolExecutor(count)
+    barrier = Barrier(count)
 
     def initialise(_: int) -> None:
         torch.get_num_threads()  # else the first operation in this new thread sets the number again

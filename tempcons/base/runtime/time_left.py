@@ -121,7 +121,9 @@ class Estimate:
         self.left_s = sum(self._costs_s)
         self.measured_s: dict[str, float] = {}
         self._running: list[str] = []  # the innermost stage last
-        self._index, self._loops_done, self._fraction = 0, 0, 0.0  # the current stage and its progress
+        self._index = 0
+        self._loops_done = 0
+        self._fraction = 0.0  # of the current stage
         self._stage_s = self._spent_s = self._expected_s = 0.0  # spent on it; spent on all; expected of finished ones
         self._last_event_s = self._last_update_s = math.inf
 
@@ -152,7 +154,8 @@ class Estimate:
             label, (current_s, *later_s) = self.stages[self._index].label, self._costs_s[self._index :]
             speed = (self._expected_s + self._fraction * current_s + PRIOR_S) / (self._spent_s + PRIOR_S)
             left_s = max((1 - self._fraction) * current_s / speed - quiet_s, OVERRUN * quiet_s) + sum(later_s) / speed
-        elapsed_s, self._last_update_s = max(now_s - self._last_update_s, 0.0), now_s
+        elapsed_s = max(now_s - self._last_update_s, 0.0)
+        self._last_update_s = now_s
         if 0 < self.left_s < left_s < MAX_UNDERESTIMATE * self.left_s + MAX_UNDERESTIMATE_S:
             # Count down more slowly until both meet: by (shown / estimate)^2 seconds per second.
             left_s = min(self.left_s, 1 / (1 / left_s - 1 / (left_s + elapsed_s) + 1 / self.left_s))
@@ -173,7 +176,10 @@ class Estimate:
         return True
 
     def _begin(self, index: int) -> None:
-        self._index, self._loops_done, self._fraction, self._stage_s = index, 0, 0.0, 0.0
+        self._index = index
+        self._loops_done = 0
+        self._fraction = 0.0
+        self._stage_s = 0.0
 
 
 def load_durations(file: Path) -> dict[str, float]:
@@ -201,7 +207,9 @@ def log_time_left(stages: Sequence[Stage], frames: int, file: Path, is_typical: 
         is_typical: whether the stages' default costs apply. If not, nothing is logged until a run has been timed.
     """
     known_s = load_durations(file)
-    estimate, is_reliable, logged_s = Estimate(stages, frames, known_s), is_typical or bool(known_s), time.time()
+    estimate = Estimate(stages, frames, known_s)
+    is_reliable = is_typical or bool(known_s)
+    logged_s = time.time()
 
     def on_event(event: Event) -> None:
         nonlocal logged_s

@@ -81,7 +81,8 @@ class Component:
     def arguments_not_inherited(self, replaced: Component) -> set[str]:
         """Return the arguments of a component that this one replaces, or none if this is that class or a subclass."""
         try:
-            new, old = self.locate(), replaced.locate()
+            new = self.locate()
+            old = replaced.locate()
         except ConfigError:  # the new target is reported when it is checked, and the old one needn't exist
             return set()
         is_derived = new is old or (inspect.isclass(new) and old in new.__mro__)
@@ -94,7 +95,8 @@ class Component:
             defaults: values for arguments that the target declares, and that the settings leave out or set to null.
                 They are passed as they are, even if they contain a ``_target_``.
         """
-        target, declared = self.locate(), self.parameters()
+        target = self.locate()
+        declared = self.parameters()
         if inspect.isclass(target) and not issubclass(target, interface):
             raise self._wrong_type(interface)
         parameters = list(_parameters(target).values())
@@ -119,9 +121,11 @@ class Component:
         """
         from hydra.utils import instantiate  # the tools import this module, and start without Hydra
 
-        target, arguments = self.locate(), self.check(interface, **defaults)
+        target = self.locate()
+        arguments = self.check(interface, **defaults)
         arguments |= self._map_nested(Component.build, self._written, self.where)
-        positional, is_partial = arguments.pop(ARGS), self.values.get(PARTIAL)
+        positional = arguments.pop(ARGS)
+        is_partial = self.values.get(PARTIAL)
         try:
             if isinstance(target, type) and dataclasses.is_dataclass(target) and not (is_partial or positional):
                 arguments = typed_arguments(target, arguments, self.where)

@@ -52,7 +52,8 @@ class FileConfigSource(file_config_source.FileConfigSource):
 
     def load_config(self, config_path: str) -> ConfigResult:
         path = self._file(config_path)
-        settings, header = read_settings(path), package_header(path.read_text("utf-8-sig"))
+        settings = read_settings(path)
+        header = package_header(path.read_text("utf-8-sig"))
         if not header and config_path.split("/")[0] in GLOBAL_GROUPS:
             header = "# @package _global_"
         return ConfigResult(self.provider, self.full_path(), settings, self._get_header_dict(header))
@@ -81,7 +82,8 @@ def private_hydra(folder: Path) -> Iterator[ConfigLoader]:
     """
     with _lock:
         plugins = Plugins.instance()  # discovering them fills the store and the registry, once per process
-        stored, sources = ConfigStore.instance().repo, SourcesRegistry.instance().types
+        stored = ConfigStore.instance().repo
+        sources = SourcesRegistry.instance().types
         previous, Singleton._instances = Singleton._instances, {Plugins: plugins}  # type: ignore[dict-item]
         try:
             ConfigStore.instance().repo.update({name: stored[name] for name in HYDRA_OWN_CONFIGS})

@@ -46,7 +46,8 @@ def _renamed(argument: str) -> str:
     prefix, name, value = OVERRIDE.fullmatch(old.ARGUMENTS.get(argument, argument)).groups()  # type: ignore[union-attr]
     for key, new in old.SETTINGS.items():
         if _is_within(name, key):
-            prefix, name = "++" if "+" in prefix else prefix, new + name[len(key) :]  # it may exist now
+            prefix = "++" if "+" in prefix else prefix
+            name = new + name[len(key) :]  # it may exist now
     if prefix == "~" and (is_gone(name) or _is_table_entry(name)):
         return ""
     choices = old.CHOICES.get(name.removesuffix(".stack"), {})

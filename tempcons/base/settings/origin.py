@@ -63,7 +63,8 @@ class Origin:
     def replaced_targets(self) -> Iterator[tuple[str, str, set[str]]]:
         """Yield each setting whose ``_target_`` was replaced, with the old target and the keys not set since then."""
         for where in sorted({component.where for _, values in self.sources for component in components_in(values)}):
-            target, owners = None, dict[str, str | None]()  # the target for which each key was last set
+            target = None
+            owners = dict[str, str | None]()  # the target for which each key was last set
             for section in (section_of(values, where) for _, values in self.sources):
                 target = section.get(TARGET, target)
                 owners |= dict.fromkeys(section, target)

@@ -33,7 +33,8 @@ class SavedRun:
     @property
     def search_path(self) -> list[str]:
         """The folders of the user's own config files, from ``--config-dir`` or ``hydra.searchpath``."""
-        sources, providers = self.runtime.get("config_sources", []), ("command-line", "hydra.searchpath")
+        sources = self.runtime.get("config_sources", [])
+        providers = ("command-line", "hydra.searchpath")
         return [f"{item['schema']}://{item['path']}" for item in sources if item["provider"].startswith(providers)]
 
 

@@ -27,7 +27,9 @@ def typed_arguments(kind: type, values: dict[str, Any], where: str) -> dict[str,
     """
     if not isinstance(values, dict):
         raise ConfigError("config", f"{where} = {values!r}", "give a mapping of settings")
-    prefix, hints, settings = where and f"{where}.", get_type_hints(kind), settings_of(kind)
+    prefix = where and f"{where}."
+    hints = get_type_hints(kind)
+    settings = settings_of(kind)
     for name in values:
         if name not in settings:
             raise ConfigError("config", f"no setting {prefix}{name}", near_names(str(name), settings))
@@ -41,7 +43,8 @@ def convert_value(hint: Any, value: Any, where: str) -> Any:
     """Convert a value to the type ``hint`` of a field, or raise ConfigError. A dataclass may have ``from_setting``."""
     if hint is Any:
         return value
-    origin, arguments = get_origin(hint), get_args(hint)
+    origin = get_origin(hint)
+    arguments = get_args(hint)
     if dataclasses.is_dataclass(hint):
         build = getattr(hint, "from_setting", partial(build_dataclass, hint))  # type: ignore[arg-type]
         return value if isinstance(value, hint) else build(value, where)  # type: ignore[arg-type]

@@ -60,7 +60,8 @@ class UnwrappedView(NamedTuple):
 
 def bake_surface(references: ReferenceFrames, config: SurfaceConfig) -> Surface:
     """Bake the surface layer of one scene from its reference frames."""
-    geometry, quality = references.geometry, frame_quality(references.geometry)
+    geometry = references.geometry
+    quality = frame_quality(references.geometry)
     views, meshes = [], []
     without_mesh = 0
     for index in range(len(geometry)):
@@ -94,13 +95,15 @@ def bake_surface(references: ReferenceFrames, config: SurfaceConfig) -> Surface:
         inside = _region_weights(config.region)
         displacement = displacement.confined(inside[: mesh.POINTS])
         extent = extent * blur(chart_raster().interpolate(inside[:, None])[..., 0], DETAIL_SIGMA)
-    ratio, scaled = np.exp(change * extent[..., None]), displacement.scaled(config.displacement)
+    ratio = np.exp(change * extent[..., None])
+    scaled = displacement.scaled(config.displacement)
     return Surface(np.minimum(ratio, 1) - 1, np.maximum(ratio - 1, 0) * shading, scaled)
 
 
 def _region_weights(region: SurfaceRegion) -> np.ndarray:
     """Return a weight (N,) in [0, 1] for each point of the template and its rings: 1 inside a region."""
-    x, y = np.abs(append_rings(load_template().shape)[:, 0]), append_rings(load_template().shape)[:, 1]
+    x = np.abs(append_rings(load_template().shape)[:, 0])
+    y = append_rings(load_template().shape)[:, 1]
     centre_x, centre_y, half_width, half_height = REGION_ELLIPSES[region]
     return 1 - ramp(np.hypot((x - centre_x) / half_width, (y - centre_y) / half_height), (1.0, 1.3))
 
@@ -121,7 +124,8 @@ def _unwrap(image: np.ndarray, points: np.ndarray) -> np.ndarray:
 
 def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geometry, index: int) -> UnwrappedView:
     """Unwrap one reference frame's images before and after the edit, and keep the reliable part of the change."""
-    template, regions = load_template(), _chart_regions()
+    template = load_template()
+    regions = _chart_regions()
     old, new = (_unwrap(image, points).clip(0) + DARK for image, points in zip(images, meshes, strict=True))
     frontal = signed_areas(append_rings(template.shape), template.triangles).clip(1e-4)
     scale = template.pose_of(meshes[0]).scale
@@ -131,7 +135,8 @@ def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geome
     visibility = unoccluded * blur(chart_raster().per_triangle(facing.clip(0, 1.2)), DETAIL_SIGMA)
     # Edges of the face, such as brows and nostrils, never land on exactly the same texel twice, so the change must not
     # try to cancel them.
-    change, brightness = np.log(new / old), np.log(gray(old))
+    change = np.log(new / old)
+    brightness = np.log(gray(old))
     edges = cv2.dilate(np.abs(blur(brightness, 1.5) - blur(brightness, 5)), np.ones((EDGE_MARGIN, EDGE_MARGIN)))
     is_flat = blur((1 - edges / EDGE_CONTRAST).clip(0) ** 2, 2)
     is_clear = cv2.erode(unoccluded, np.ones((EDGE_MARGIN, EDGE_MARGIN)))
@@ -186,9 +191,11 @@ class ChartRegions(NamedTuple):
 
 @cache
 def _chart_regions() -> ChartRegions:
-    points, size = chart_points(), (CHART, CHART)
+    points = chart_points()
+    size = (CHART, CHART)
     mouth, left, right = (fill_polygon(points[contour], size) for contour in mesh.OPENINGS)
-    lips, face = fill_polygon(points[mesh.OUTER_LIPS], size), fill_polygon(points[mesh.OUTLINE], size)
+    lips = fill_polygon(points[mesh.OUTER_LIPS], size)
+    face = fill_polygon(points[mesh.OUTLINE], size)
     skin = (1 - lips) * (1 - left) * (1 - right)
     upper_face = (face * skin == 1) & (np.arange(CHART)[:, None] < points[mesh.NOSE_TIP, 1])
     first_ring = fill_polygon(points[mesh.POINTS : mesh.POINTS + len(mesh.OUTLINE)], size)

@@ -106,7 +106,8 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         size = max(GRID, min(size, int(side_px(references.aligned.quads).max())))  # at most the face's own size
         if spec.kind != "replacement":
             return (_bake_scene(source, references, scene, renderers, size) for scene in references.aligned.scenes)
-        frames, is_every_frame = (before.frames, after), len(references) == len(geometry)
+        frames = (before.frames, after)
+        is_every_frame = len(references) == len(geometry)
         patches = replacement.reference_patches(references, frames, renderers, size, spec, config, is_every_frame)
         return (patch.to_bytes() for patch in track(prefetch(patches), "cutting out the edit", len(after)))
 
@@ -125,12 +126,14 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
 
         return SceneLayers(key, aligned, of_scene)
     if style:
-        from_id, background = partial(style.head_blends, entries), style.render_frame if config.recolour else None
+        from_id = partial(style.head_blends, entries)
+        background = style.render_frame if config.recolour else None
         return Replacement(key, aligned, lambda first: from_id(aligned.frame_ids[first]), background)
 
     def blends(first: int) -> Iterator[Blend]:
         start = max(0, int(np.searchsorted(edited.frame_ids, aligned.frame_ids[first], "right")) - 1)
-        rest, origin = (range(start, len(after)), int(np.searchsorted(aligned.frame_ids, edited.frame_ids[start])))
+        rest = range(start, len(after))
+        origin = int(np.searchsorted(aligned.frame_ids, edited.frame_ids[start]))
         frames = (references.aligned.select(rest), aligned.select(range(origin, len(geometry))), after.select(rest))
         pastes = replacement.plan_pastes(map(Patch.from_bytes, entries(start)), *frames, spec, config)
         return (partial(_paste_faded, paste) for paste in islice(pastes, first - origin, None))

@@ -39,7 +39,8 @@ MIN_OPACITY = 0.05  # where a mask is less opaque than this, the finer detail wo
 
 def needs_close_up(rendering: Rendering, geometry: Geometry) -> bool:
     """Return whether the face is large, and the frames come from the generator's head."""
-    generator, is_large = rendering.generator, side_px(geometry.aligned.quads).max() > LARGE_FACE_RATIO * HEAD_SIZE
+    generator = rendering.generator
+    is_large = side_px(geometry.aligned.quads).max() > LARGE_FACE_RATIO * HEAD_SIZE
     return isinstance(generator, MobileStyleGAN) and generator.uses_head and bool(is_large)
 
 

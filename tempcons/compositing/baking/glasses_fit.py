@@ -39,7 +39,8 @@ MAX_RIM_BRIGHTNESS = 0.33
 
 def fit_glasses(references: ReferenceFrames, softness_px: float, tinted: bool = False) -> Glasses:
     """Fit the glasses of a scene whose video has a blur of ``softness_px``. ``tinted`` forces dark lenses."""
-    geometry, quality = references.geometry, frame_quality(references.geometry)
+    geometry = references.geometry
+    quality = frame_quality(references.geometry)
     shape = np.average([geometry.pose(i).to_head(points) for i, points in enumerate(geometry.points)], 0, quality)
     model, nose = fit_to_head(LensShape(), shape)
     views = np.array([geometry.pose(index).view[:2] for index in range(len(geometry))])
@@ -58,7 +59,8 @@ def fit_glasses(references: ReferenceFrames, softness_px: float, tinted: bool = 
 def _sample_fronts(references: ReferenceFrames, index: int, model: GlassesModel, nose: np.ndarray) -> list[np.ndarray]:
     """Sample the images before and after the edit at X and Y, (H, W, 3) each, averaging the left and right half."""
     geometry, size = references.geometry, references.size
-    pose, to_crop = glasses_pose(geometry.head(index), nose), source_to_crop(geometry.aligned.quads[index], size)
+    pose = glasses_pose(geometry.head(index), nose)
+    to_crop = source_to_crop(geometry.aligned.quads[index], size)
     halves = [transform(to_crop, pose.to_image(model.on_front(np.dstack([x, Y])))[..., :2]) for x in (X, -X)]
     half_weight = float(expit(-10 * pose.view[0]))  # the generator renders the far lens of a turned face poorly
     images = (render(index, size) for render in (references.before, references.after))
@@ -101,12 +103,14 @@ def _fit_materials(
 ) -> tuple[np.ndarray, np.ndarray, np.ndarray, np.ndarray]:
     """Return the colour, transmission, white and black of :class:`Glasses`, in the first reference frame's light."""
     rim, lens = (mask > 0.7 for mask in _rim_and_lens_masks(shape))
-    crop, light = geometry.aligned.frames.take(0), geometry.light[0]
+    crop = geometry.aligned.frames.take(0)
+    light = geometry.light[0]
     colour = np.percentile(after[rim], 20, axis=0)
     transmission = np.full(3, CLEAR_TRANSMISSION)
     if is_tinted:
         transmission = np.median((after[lens] + 1) / (before[lens] + 1), axis=0).clip(*TINTED_TRANSMISSION)
     if is_monochrome(crop):
-        colour, transmission = light * colour.mean() / light.mean(), np.full(3, transmission.mean())
+        colour = light * colour.mean() / light.mean()
+        transmission = np.full(3, transmission.mean())
     colour = colour * min(1.0, MAX_RIM_BRIGHTNESS * light.mean() / max(colour.mean(), 1e-6))
     return colour / light, transmission, *scene_colours(crop, light)

@@ -39,7 +39,8 @@ def _check_keys(node: yaml.Node | None, visited: set[int]) -> None:
         return
     lines: dict[str, int] = {}
     for key, value in node.value:
-        name, line = str(key.value), key.start_mark.line + 1
+        name = str(key.value)
+        line = key.start_mark.line + 1
         if name in lines and name != "<<":
             finding = f"line {line}: the key {name} is repeated from line {lines[name]}"
             raise ConfigError("config", finding, f"write {name} once, with all of its entries below it")

@@ -39,7 +39,8 @@ def retouches_named(text: str) -> tuple[Retouch, ...]:
     Raises:
         ConfigError: an unknown colour, or a combination with an invalid part.
     """
-    table, (name, colon, colour) = effect_table(), text.partition(":")
+    table = effect_table()
+    name, colon, colour = text.partition(":")
     if text in table.combinations:
         if not (parts := table.combinations[text].parts):
             raise ConfigError("effects", f"combinations.{text} changes no pixel", "give it parts")
@@ -49,7 +50,9 @@ def retouches_named(text: str) -> tuple[Retouch, ...]:
 
 def _part_of(combination: str, values: dict[str, Any]) -> Retouch:
     """Build one part of a combination, or raise ConfigError."""
-    table, where, kind = effect_table(), f"combinations.{combination}", str(values.get("kind"))
+    table = effect_table()
+    where = f"combinations.{combination}"
+    kind = str(values.get("kind"))
     if kind not in table.effects and kind in (path.stem for path in FILTER_FILES.glob("*.safetensors")):
         remedy = f"leave it out, and name both: tempcons apply {combination} {kind} CLIP"
         raise ConfigError("effects", f"{where}: {kind} is a ready-made filter, not an effect", remedy)

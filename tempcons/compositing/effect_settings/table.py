@@ -42,7 +42,8 @@ class Unit(NamedTuple):
 
     def check(self, name: str, values: float | Sequence[float]) -> None:
         """Raise ConfigError, with the unit and the range, if a value is outside the range."""
-        low, listed = -self.limit if self.is_signed else 0, values if isinstance(values, Sequence) else [values]
+        low = -self.limit if self.is_signed else 0
+        listed = values if isinstance(values, Sequence) else [values]
         if not all(low <= value <= self.limit for value in listed):
             text = ", ".join(f"{value:g}" for value in listed)
             finding = f"{name} = [{text}]" if len(listed) > 1 else f"{name} = {text}"
@@ -230,7 +231,8 @@ def effect_table() -> EffectTable:
 
 @cache
 def _merged_table(user_file: str | None) -> EffectTable:
-    table, user_table = _read(BUNDLED), _read(Path(user_file).expanduser()) if user_file else EffectTable()
+    table = _read(BUNDLED)
+    user_table = _read(Path(user_file).expanduser()) if user_file else EffectTable()
 
     def merge(bundled: dict[str, Any], added: dict[str, Any]) -> dict[str, Any]:
         defaults = {name: bundled[name].phrases if name in bundled else [name] for name in added}

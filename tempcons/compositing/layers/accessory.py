@@ -105,7 +105,8 @@ class Glasses(Layer):
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Glasses:
         """Adapt the glasses to the size of another head and to the light and sharpness of its video."""
         # Fall back on the template's shape when the head is turned or the mesh has low confidence.
-        reliability, template = head.confidence * head.pose.view[2] ** 8, load_template().shape
+        reliability = head.confidence * head.pose.view[2] ** 8
+        template = load_template().shape
         model, nose = fit_to_head(self.model.lens, template + reliability * (head.pose.to_head(head.points) - template))
         crop = HeadImage.around(frame, head.points).crop(head.quad)
         colours = self.colour, self.transmission
@@ -117,13 +118,15 @@ class Glasses(Layer):
         """Render the glasses onto a head in its frame, if ``amount`` is at least a half."""
         if amount < 0.5:  # a half-transparent pair would look like a ghost
             return
-        pose, velocity = glasses_pose(head, self.nose), head.velocity
+        pose = glasses_pose(head, self.nose)
+        velocity = head.velocity
         margin = 4 * SHADOW_BLUR * pose.scale + EXPOSURE_S * float(np.linalg.norm(velocity)) / 2
         view = Viewport.around(pose.to_image(self.model.frame.points), frame.size, margin)
         if view.is_tiny:
             return
         grid = view.coarse(pose.scale)
-        occlusion, before = OcclusionMaps.from_head(head, grid, pose, self.model), frame.read(view.slices)
+        occlusion = OcclusionMaps.from_head(head, grid, pose, self.model)
+        before = frame.read(view.slices)
         lens, reflection, shift = self._render_lenses(pose, occlusion)
         lens, reflection = (camera_blur(part, self.softness_px, velocity) for part in (lens, reflection))
         rims = camera_blur(self._render_frame(pose, occlusion, head.light), self.softness_px, velocity)
@@ -142,7 +145,8 @@ class Glasses(Layer):
 
     def _render_frame(self, pose: Pose, occlusion: OcclusionMaps, light: np.ndarray) -> np.ndarray:
         """Render rims, bridge and arms with Blinn-Phong shading; return premultiplied RGBA (H, W, 4)."""
-        view, samples = replace(occlusion.view, step=1), int(np.clip(np.ceil(MIN_SAMPLES / pose.scale), 2, 8))
+        view = replace(occlusion.view, step=1)
+        samples = int(np.clip(np.ceil(MIN_SAMPLES / pose.scale), 2, 8))
         (vertices, triangles), (height, width) = self.model.frame, view.size
         centroids, normals = self.model.facets
         normals = normals @ pose.rotation.T
@@ -161,7 +165,8 @@ class Glasses(Layer):
         nearest[covered] = face_ids
         is_nearest = nearest[covered] == face_ids
         rows, columns = divmod(covered[is_nearest].astype(np.int32), np.int32(width * samples))
-        pixels, face_ids = (rows // samples * width + columns // samples).astype(np.intp), face_ids[is_nearest]
+        pixels = (rows // samples * width + columns // samples).astype(np.intp)
+        face_ids = face_ids[is_nearest]
         sums = [np.bincount(pixels, channel[face_ids], height * width).astype(np.float32) for channel in values.T]
         return cv2.merge([channel_sum.reshape(height, width) for channel_sum in sums])
 
@@ -202,9 +207,11 @@ class OcclusionMaps:
     @classmethod
     def from_head(cls, head: Head, view: Viewport, pose: Pose, model: GlassesModel) -> OcclusionMaps:
         """Compute the maps of one frame, given the pose of the glasses."""
-        template, masks = load_template(), head.masks
+        template = load_template()
+        masks = head.masks
         raster = rasterise(view.local(head.points), template.triangles[template.is_face], view.grid)
-        face, hair = blur(silhouette(head.in_masks, masks.face.shape), 2), opacity(masks.hair)
+        face = blur(silhouette(head.in_masks, masks.face.shape), 2)
+        hair = opacity(masks.hair)
         occluders = hair, hair * ramp(face, (0.6, 1)), in_front(masks, hair=False) * ramp(face, (0.05, 0.5))
         lobes = pose.to_image((model.ear + EAR_LOBE_OFFSET) * np.array([MIRROR, [1, 1, 1]]))[:, :2]
         in_crop = transform(source_to_crop(head.quad, len(hair)), lobes).tolist()

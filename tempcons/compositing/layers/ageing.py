@@ -49,7 +49,8 @@ def _dye_brows(head: Head, frame: FrameBuffer, colour: np.ndarray, amount: float
     if view.is_tiny:
         return
     before = frame.read(view.slices)
-    grid, visible = view.coarse(2 * scale), opacity(2 * head.masks.face) * (1 - in_front(head.masks, glasses=True))
+    grid = view.coarse(2 * scale)
+    visible = opacity(2 * head.masks.face) * (1 - in_front(head.masks, glasses=True))
     brows = fill_contours(grid.local(head.points), BROWS, grid.grid)
     brows = grid.upsample(ramp(blur(brows, 0.03 * scale / grid.step), (0.1, 0.6)) * grid.from_crop(visible, head.quad))
     intensity = gray(before) + DARK
@@ -73,7 +74,8 @@ def _crease_neck(head: Head, frame: FrameBuffer, crop: WideCrop, amount: float) 
     grid, cells = grid.trimmed((skin > 0).view(np.uint8))
     if min(grid.size) < 4:
         return
-    before, texture = frame.read(grid.slices), _neck_texture(16 * int(np.ceil(head.pose.scale / 8)))
+    before = frame.read(grid.slices)
+    texture = _neck_texture(16 * int(np.ceil(head.pose.scale / 8)))
     # A neck lies in shadow, so pixels that are much brighter than the face belong to a collar.
     is_collar = ramp(np.arange(256) / head.light.mean(), (1.2, 1.6))
     gains = (amount * relief_gain(head) * (1 - is_collar)).astype(np.float32)

@@ -62,7 +62,9 @@ def fit_displacement(sources: np.ndarray, before: np.ndarray, after: np.ndarray,
 
     ``weights`` (K,) are the weights of the reference frames.
     """
-    template, offsets, gaps = load_template(), [], []
+    template = load_template()
+    offsets = []
+    gaps = []
     _, _, contours = _gap_pairs()
     for old, new in zip(before, after, strict=True):
         old, new = (template.pose_of(points).to_head(points) for points in (old, new))  # an edit doesn't turn the head
@@ -94,7 +96,8 @@ def _keeping_gaps(offsets: np.ndarray) -> np.ndarray:
 @cache
 def _gap_basis() -> np.ndarray:
     """Return a basis (468, P): for each gap, the smoothest displacement that changes it by 1 and no other gap."""
-    template, (upper, lower, _) = load_template(), _gap_pairs()
+    template = load_template()
+    upper, lower, _ = _gap_pairs()
     skin = template.triangles[template.is_face]
     skin = skin[~np.any([np.isin(skin, contour).all(1) for contour in mesh.OPENINGS], axis=0)]
     adjacency = np.zeros((mesh.POINTS, mesh.POINTS))

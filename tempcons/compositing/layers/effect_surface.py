@@ -22,19 +22,22 @@ def effect_surface(effect: Effect) -> Surface:
         ConfigError: a mask can't be read, or the mesh has no such point.
     """
     shading = _shade_furrows(effect.furrows)[..., None] * SCATTERING
-    kept, added = 1 + shading.clip(-1, 0), shading.clip(0)
+    kept = 1 + shading.clip(-1, 0)
+    added = shading.clip(0)
     for pigment in effect.pigments:
         factor = np.array(pigment.colour) / SKIN_HUE if pigment.colour else 1 - np.array(pigment.absorption)
         alpha = _opacity(pigment)[..., None]
         # A pigment darkens the skin by multiplication, which keeps the pores. Any brightening is added on top.
-        kept, added = kept * (1 + alpha * (factor.clip(max=1) - 1)), added + alpha * ((factor - 1).clip(0) - added)
+        kept = kept * (1 + alpha * (factor.clip(max=1) - 1))
+        added = added + alpha * ((factor - 1).clip(0) - added)
     displacement = _displacement(effect) if effect.displaces else Displacement.none()
     return Surface((kept.clip(0) - 1).astype(np.float32), added.astype(np.float32), displacement)
 
 
 def changes_face(surface: Surface) -> bool:
     """Return whether a surface colours any texel of the mesh, or moves any of its points."""
-    on_mesh, moved = chart_coordinates()[0] < MESH_REACH, surface.displacement
+    on_mesh = chart_coordinates()[0] < MESH_REACH
+    moved = surface.displacement
     changes = surface.darken[on_mesh], surface.brighten[on_mesh], moved.offsets, moved.gains
     return any(np.abs(change).max() > NEGLIGIBLE for change in changes)
 

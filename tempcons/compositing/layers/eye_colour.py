@@ -41,14 +41,18 @@ class EyeColour(DyeLayer):
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Dye the irises of a head in its frame, with opacity ``amount`` in [0, 1]."""
-        scale, white = head.pose.scale, self.exposure * head.light.mean()
+        scale = head.pose.scale
+        white = self.exposure * head.light.mean()
         for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE):
             view = Viewport.around(head.points[eye], frame.size, IRIS_RADIUS * scale)
             if view.is_tiny:
                 continue
-            before, contour = frame.read(view.slices), view.local(head.points[eye])
-            source, inside = before.astype(np.float32), fill_polygon(contour, view.size)
-            brightness, grid = gray(source), pixel_grid(view.size)
+            before = frame.read(view.slices)
+            contour = view.local(head.points[eye])
+            source = before.astype(np.float32)
+            inside = fill_polygon(contour, view.size)
+            brightness = gray(source)
+            grid = pixel_grid(view.size)
             distance = np.linalg.norm(grid - iris_centre(brightness, contour, scale), axis=2) / (IRIS_RADIUS * scale)
             opacity = ramp(distance, PUPIL_RAMP) * (1 - ramp(distance, RIM_RAMP))
             is_sclera = ramp(brightness / white, SCLERA_RAMP)

@@ -45,12 +45,15 @@ def _lower_lid(head: Head, frame: FrameBuffer, contour: np.ndarray, amount: floa
     if view.is_tiny:
         return
     down = head.pose.rotation[:2, 1] / np.linalg.norm(head.pose.rotation[:2, 1])
-    axes, points = np.array([[down[1], -down[0]], down]).T / scale, view.local(contour)[:, :2]
+    axes = np.array([[down[1], -down[0]], down]).T / scale
+    points = view.local(contour)[:, :2]
     grid = pixel_grid(view.size)
-    (x, y), upright = np.moveaxis(grid @ axes, 2, 0), points @ axes
+    x, y = np.moveaxis(grid @ axes, 2, 0)
+    upright = points @ axes
     half = len(contour) // 2
     upper, lower = (_curve(part, x) for part in (upright[: half + 1], np.vstack([upright[half:], upright[:1]])))
-    left, right = upright[:, 0].min(), upright[:, 0].max()
+    left = upright[:, 0].min()
+    right = upright[:, 0].max()
     inside = ramp(np.minimum(x - left, right - x), (-CORNER, 0.0))
     drop = amount * inside * ((lower - upper).clip(0) + OVERLAP)
     top, edge = upper - LID, upper + drop

@@ -65,7 +65,8 @@ def natural_colour(head: Head, frame: FrameBuffer) -> np.ndarray:
     """Return the intensities (3,) of a person's hair and brows; the less hair shows, the more the brows count."""
     crop = HeadImage.around(frame, head.points).mask_crop(head.quad) + np.float32(1)
     brows = fill_contours(head.in_masks, BROWS, crop.shape[:2])
-    brows, hair = brows * (1 - in_front(head.masks, glasses=True)) > 0.5, head.masks.hair > CERTAIN
+    brows = brows * (1 - in_front(head.masks, glasses=True)) > 0.5
+    hair = head.masks.hair > CERTAIN
     colours, weights = [head.light / 4], [NEGLIGIBLE]  # if hair and brows are hidden, assume a dark beard
     # Skin shows between the hairs, especially in the brows. So only the darkest brow pixels are used, and their mean is
     # darkened further.

@@ -36,14 +36,16 @@ class LensShape(NamedTuple):
     def outline(self, count: int = RIM_POINTS) -> np.ndarray:
         """Return ``count`` points (count, 2) on the centre line, starting at the outer side and going down."""
         angles = np.linspace(0, 2 * np.pi, count, endpoint=False)
-        x, y = np.cos(angles), np.sin(angles)
+        x = np.cos(angles)
+        y = np.sin(angles)
         x, y = np.array([x, y]) / self._norm(x, y)
         return self.centre + np.column_stack([(x + (1 - x) * self.taper * y) * self.half_width, y * self.half_height])
 
     def level(self, x: np.ndarray, y: np.ndarray) -> np.ndarray:
         """Evaluate the outline's implicit function at points on the front: below 1 inside, above 1 outside."""
         down = (y - self.y) / self.half_height
-        across, slant = (x - self.centre[0]) / self.half_width, self.taper * down.clip(-2, 2)
+        across = (x - self.centre[0]) / self.half_width
+        slant = self.taper * down.clip(-2, 2)
         return self._norm((across - slant) / (1 - slant), down)
 
     def _norm(self, x: np.ndarray, y: np.ndarray) -> np.ndarray:
@@ -74,15 +76,18 @@ class GlassesModel:
     @cached_property
     def frame(self) -> TriangleMesh:
         """The mesh of the rims, bridge and arms."""
-        lens, outline = self.lens, self.lens.outline()
-        half, depth = lens.thickness / 2, max(lens.thickness, MIN_RIM_DEPTH) / 2
+        lens = self.lens
+        outline = self.lens.outline()
+        half = lens.thickness / 2
+        depth = max(lens.thickness, MIN_RIM_DEPTH) / 2
         heavier_on_top = 1 - 0.2 * (outline[:, 1] - lens.y) / lens.half_height
         rim = _sweep(self.on_front(outline), [0, 0, 1], half * heavier_on_top, depth, closed=True)
         inner, outer = (outline[np.argmax((outline - lens.centre) @ towards)] for towards in ([-1, -0.45], [1, -0.55]))
         across = np.linspace(-1, 1, 7)
         arch = np.column_stack([inner[0] * across, inner[1] + 0.03 * across**2])
         bridge = _sweep(self.on_front(arch), [0, 0, 1], 1.1 * half, depth)
-        corner, ear = self.on_front(outer), np.array(self.ear)
+        corner = self.on_front(outer)
+        ear = np.array(self.ear)
         side = max(outline[:, 0].max() + half + 0.05, ear[0] - 0.1)
         hinge = np.array([side, corner[1], corner[2] + 0.12])
         along = np.linspace(0, 1, ARM_POINTS)[:, None]
@@ -104,7 +109,8 @@ class GlassesModel:
     @cached_property
     def lenses(self) -> TriangleMesh:
         """The mesh of both lenses, made of concentric rings."""
-        centre, outline = self.lens.centre, self.lens.outline(LENS_POINTS)
+        centre = self.lens.centre
+        outline = self.lens.outline(LENS_POINTS)
         points = np.concatenate([centre + size * (outline - centre) for size in LENS_RINGS])
         rings = np.arange(len(points)).reshape(len(LENS_RINGS), -1)
         right = TriangleMesh(self.on_front(points), _connect_rings(rings[:-1], rings[1:]))
@@ -113,7 +119,8 @@ class GlassesModel:
 
 def _connect_rings(a: np.ndarray, b: np.ndarray) -> np.ndarray:
     """Triangulate the bands between closed rings ``a`` and ``b``, point indices (K, P) each; return (F, 3)."""
-    c, d = np.roll(b, -1, 1), np.roll(a, -1, 1)
+    c = np.roll(b, -1, 1)
+    d = np.roll(a, -1, 1)
     return np.stack([a, d, c, a, c, b], axis=-1).reshape(-1, 3)
 
 

@@ -119,7 +119,8 @@ class HairColour(DyeLayer):
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> HairColour:
         """Measure a person's hair and light; warn once if no hair is visible."""
-        crop, (white, has_colour) = HairCrop.from_frame(head, frame), estimate_light(head, frame)
+        crop = HairCrop.from_frame(head, frame)
+        white, has_colour = estimate_light(head, frame)
         if not crop.shows_hair and self.needs_hair and not self.only_grey:
             self.warn_once("edit: no hair is visible on this person; the dye begins when some comes into view")
         colour = self.visible_colour(has_colour)
@@ -132,9 +133,13 @@ class HairColour(DyeLayer):
 
     def _measure(self, crop: HairCrop, head: Head, frame: FrameBuffer, white: np.ndarray) -> HairModel:
         view, small, maps = _surroundings(crop, head, frame, self.grid_px)
-        odds, scale = colour_odds(small, head.light, maps[0]), head.pose.scale
-        mask, source = hair_posterior(small, head.light, maps, odds)[0], frame.read(view.slices)
-        alpha, intensity, grid = view.upsample(mask), _intensity(source), view.coarse(scale)
+        odds = colour_odds(small, head.light, maps[0])
+        scale = head.pose.scale
+        mask = hair_posterior(small, head.light, maps, odds)[0]
+        source = frame.read(view.slices)
+        alpha = view.upsample(mask)
+        intensity = _intensity(source)
+        grid = view.coarse(scale)
         core = cv2.erode(alpha, np.ones((5, 5), np.uint8)) > CERTAIN
         core = core if core.any() else alpha >= alpha.max()
         shading = view.upsample(masked_blur(cv2.log(_intensity(small)), mask**4, STRANDS * scale / view.step))[core]
@@ -166,8 +171,11 @@ class HairColour(DyeLayer):
         view, cells = around.trimmed(cv2.dilate((mask > MIN_DYED).view(np.uint8), np.ones((9, 9), np.uint8)))
         if view.is_tiny:
             return
-        before, coarse, mask = np.ascontiguousarray(frame.read(view.slices)), _intensity(small[cells]), mask[cells]
-        intensity, unit = _intensity(before), head.pose.scale / view.step
+        before = np.ascontiguousarray(frame.read(view.slices))
+        coarse = _intensity(small[cells])
+        mask = mask[cells]
+        intensity = _intensity(before)
+        unit = head.pose.scale / view.step
         shading = masked_blur(cv2.log(coarse), np.square(mask * mask), STRANDS * unit)
         probability, _, reach, _, strays = (part[cells] for part in (*maps, strays))
         slope, offset = strand_matte(coarse, mask, strays, MATTE_RADIUS * unit)
@@ -208,7 +216,8 @@ def _surroundings(
     crop: HairCrop, head: Head, frame: FrameBuffer, grid_px: int
 ) -> tuple[Viewport, np.ndarray, Sequence[np.ndarray]]:
     """Return a viewport around all that may be hair, and on its grid the pixels (h, w, 3) and the crop's maps."""
-    mask, size = crop.probability + crop.reach > MIN_EXAMINED, np.array(frame.size[::-1])
+    mask = crop.probability + crop.reach > MIN_EXAMINED
+    size = np.array(frame.size[::-1])
     step = int(np.clip(np.ceil(head.pose.scale / grid_px), 1, size.min()))
     box = transform(crop_to_source(crop.quad, len(mask)), bounding_box(mask) - 0.5)
     box[0] = box[0].clip(0, size - step) // (2 * step) * 2 * step  # a grid that moved over the frame would flicker

@@ -71,7 +71,8 @@ class Lipstick(DyeLayer):
         smooth = (blur(brightness * lips, sigma) + 0.01 * mean) / (blur(lips, sigma) + 0.01)
         # Brighter pixels at the edge are skin or teeth, not highlights.
         brightness -= (brightness - smooth).clip(0) * (1 - ramp(blur(lips, EDGE_SIGMA * scale / 2), (0.7, 1.0)))
-        creases, white = brightness / smooth, (self.white * head.light).astype(np.float32)
+        creases = brightness / smooth
+        white = (self.white * head.light).astype(np.float32)
         diffuse = (smooth / mean) ** SHADING_POWER * np.minimum(creases, 1 + HIGHLIGHT_RAMP[1] / 2) ** CREASE_POWER
         specular = GLOSS * (brightness - smooth) * ramp(creases - 1, HIGHLIGHT_RAMP)
         painted = diffuse[..., None] * (white * self.colour.astype(np.float32))
@@ -83,13 +84,16 @@ class Lipstick(DyeLayer):
 
 def lip_mask(head: Head, view: Viewport, image: np.ndarray) -> np.ndarray:
     """Segment the visible lips, without teeth and skin, in a viewport's image (H, W, 3) float32; (H, W) in [0, 1]."""
-    scale, points = head.pose.scale, view.local(head.points)
+    scale = head.pose.scale
+    points = view.local(head.points)
     outer, inner = (fill_polygon(points[contour], view.size) for contour in (mesh.OUTER_LIPS, mesh.INNER_LIPS))
     # A blurred mask approximates the signed distance from its edge, which lies at 0.5.
-    mouth, opening = blur(outer, EDGE_SIGMA * scale), blur(inner, EDGE_SIGMA * scale)
+    mouth = blur(outer, EDGE_SIGMA * scale)
+    opening = blur(inner, EDGE_SIGMA * scale)
     visible = view.from_crop(visible_skin(head.masks), head.quad)
     colours = np.log(blur(image, max(DENOISE_SIGMA * scale, 0.5)) + DARK)
-    core, skin = visible * ramp(mouth - 2 * opening, (0.5, 0.9)), visible * (1 - ramp(mouth, (0.02, 0.2)))
+    core = visible * ramp(mouth - 2 * opening, (0.5, 0.9))
+    skin = visible * (1 - ramp(mouth, (0.02, 0.2)))
     evidence = blur(np.tanh(_log_odds(colours, core, skin) / 3), EDGE_SIGMA * scale / 2)
     # Blurring rounds off the corners, so lip-coloured pixels inside the mesh's contour count too.
     mouth = np.maximum(mouth, blur(outer, EDGE_SIGMA * scale / 2) * ramp(evidence, (0.0, 0.8)))
@@ -108,7 +112,8 @@ def _log_odds(colours: np.ndarray, first: np.ndarray, second: np.ndarray) -> np.
 
     Uses linear discriminant analysis. The result is near 0 everywhere if both masks have the same colours.
     """
-    means, scatter = [mean_within(colours, mask) for mask in (first, second)], 1e-4 * np.eye(3)
+    means = [mean_within(colours, mask) for mask in (first, second)]
+    scatter = 1e-4 * np.eye(3)
     for mean, mask in zip(means, (first, second), strict=True):
         centred = colours.reshape(-1, 3) - mean
         scatter += (centred.T * mask.ravel()) @ centred / (2 * mask.sum() + 1e-6)

@@ -49,7 +49,8 @@ class Paint(Surface):
 
     @classmethod
     def from_arrays(cls, arrays: Arrays) -> Paint:
-        base, skin = Surface.from_arrays(arrays), Bounds(0.5, 257, (3,)).read(arrays, "skin")
+        base = Surface.from_arrays(arrays)
+        skin = Bounds(0.5, 257, (3,)).read(arrays, "skin")
         return cls(base.darken, base.brighten, base.displacement, skin, Bounds(1, 256).read(arrays, "white").item())
 
     def scaled(self, strength: float) -> Paint:

@@ -24,7 +24,8 @@ from tempcons.faces.template import load_template
 from tempcons.video.buffer import FrameBuffer
 
 # The skull is an ellipsoid with this centre and these radii, in head coordinates.
-SKULL_CENTRE, SKULL_RADII = np.array([0, -0.3, 1.15]), np.array([1.1, 1.3, 1.35])
+SKULL_CENTRE = np.array([0, -0.3, 1.15])
+SKULL_RADII = np.array([1.1, 1.3, 1.35])
 BETWEEN_EARS = np.array([0, 0, 1.1])
 # The fill fades out between the heights EARS_Y. Hair-coloured pixels are removed farther down, to SIDEBURNS_Y.
 EARS_Y, SIDEBURNS_Y = (-0.35, -0.05), (0.1, 0.35)
@@ -70,12 +71,16 @@ class ScalpBackground(Layer):
         view = Viewport.around(head.quad, frame.size, 2 * HAIR_MARGIN * scale).coarse(scale)
         if min(view.grid) < 8:
             return
-        before, unit, points = frame.read(view.slices), scale / view.step, view.local(head.points)
-        small, had_hair = view.downsample(before).astype(np.float32), ramp(head.masks.hair, (0.1, 0.4))
+        before = frame.read(view.slices)
+        unit = scale / view.step
+        points = view.local(head.points)
+        small = view.downsample(before).astype(np.float32)
+        had_hair = ramp(head.masks.hair, (0.1, 0.4))
         hair = view.from_crop(cv2.dilate(had_hair, disc(2 * round(HAIR_MARGIN * MASK_PX / 4) + 1)), head.quad)
         had_hair = view.from_crop(had_hair, head.quad)
         skull = silhouette(np.concatenate([view.local(head.pose.to_image(SKULL)), points]), view.grid)
-        pose, near_head = load_template().pose_of(points), blur(skull, HAIR_MARGIN * unit / 2) > 0.02
+        pose = load_template().pose_of(points)
+        near_head = blur(skull, HAIR_MARGIN * unit / 2) > 0.02
         upper = above_ears(pose, view.grid)
         known = (hair < 0.01) & ~near_head & (upper > 0)
         if not known.any():
@@ -85,7 +90,8 @@ class ScalpBackground(Layer):
         is_rim = had_hair * (1 - ramp(blur(skull, RIM * unit), (0.85, 1.0)))
         gap = ramp(blur(is_rim * _is_nearer(small, background, head.light) + 1 - skull, SMOOTHING * unit), (0.35, 0.65))
         outside = blur(np.maximum(1 - skull, gap), EDGE * unit + 0.3)
-        hole, after = blur(np.maximum(hair, near_head), 0.04 * unit) * upper, before.astype(np.float32)
+        hole = blur(np.maximum(hair, near_head), 0.04 * unit) * upper
+        after = before.astype(np.float32)
         if self.hair_colour is not None:
             colour = self.hair_colour * head.light
             shades = colour, colour + SPARSE * (background - colour)
@@ -103,7 +109,8 @@ def _remaining_hair(has_hair_colour: np.ndarray, near_hair: np.ndarray, points: 
 
     This hair is recognised by its colour, so it can also be removed right next to the ears.
     """
-    template, size = load_template(), near_hair.shape
+    template = load_template()
+    size = near_hair.shape
     pose = template.pose_of(points)
     is_hair = near_hair * (1 - silhouette(points, size)) * has_hair_colour
     blurred = np.maximum(*(blur(is_hair, factor * SMOOTHING * pose.scale) for factor in (0.5, 1.6)))

@@ -52,11 +52,13 @@ class SmoothSkin(Layer):
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Smooth the skin of a head in its frame, with opacity ``amount`` in [0, 1]."""
-        scale, hull = head.pose.scale, points_with_forehead(head)
+        scale = head.pose.scale
+        hull = points_with_forehead(head)
         grid = Viewport.around(hull, frame.size).coarse(scale, GRID_PX)
         if grid.is_tiny:
             return
-        before, unit = frame.read(grid.slices), scale / grid.step
+        before = frame.read(grid.slices)
+        unit = scale / grid.step
         source = before.astype(np.float32)
         small = grid.downsample(source)
         skin = _skin_mask(head, grid, hull, small)
@@ -98,7 +100,9 @@ def beard_area(head: Head, grid: Viewport) -> np.ndarray:
 
 def _skin_mask(head: Head, grid: Viewport, hull: np.ndarray, image: np.ndarray) -> np.ndarray:
     """Segment bare skin inside the hull of points (N, 3), in an image (h, w, 3) on the grid; (h, w) in [0, 1]."""
-    points, masks, unit = grid.local(head.points), head.masks, head.pose.scale / grid.step
+    points = grid.local(head.points)
+    masks = head.masks
+    unit = head.pose.scale / grid.step
     features = fill_contours(points, FEATURES, grid.grid)
     outside = np.maximum(features, 1 - silhouette(grid.local(hull), grid.grid))
     unoccluded = opacity(masks.face) * (1 - in_front(masks, glasses=True))

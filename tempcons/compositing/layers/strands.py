@@ -82,7 +82,8 @@ def strand_texture(intensity: np.ndarray, hair: np.ndarray, head: Head, view: Vi
     quad = view.local(texture_quad(head))
     size = int(np.clip(side_px(quad) * view.step, 16, TEXTURE_PX))
     unit = head.pose.scale / view.step
-    straight, to_texture = straightness(intensity, hair, unit), source_to_crop(quad, size)
+    straight = straightness(intensity, hair, unit)
+    to_texture = source_to_crop(quad, size)
     x, y = cv2.split(strand_directions(intensity, hair, unit))
     # Bend the strands downwards, as gravity does. On the crown, where they would be horizontal, this makes a parting.
     side = np.sign(blur(x * y, 2 * OUTLINE_SIGMA * unit))

@@ -91,7 +91,8 @@ def project_chart(
         The raster, the visible skin (h, w), and the texture's weight (h, w), which is 0 in the eyes and mouth.
     """
     points = view.local(points)
-    raster, scale = rasterise(points, load_template().triangles, view.grid), head.pose.scale / view.step
+    raster = rasterise(points, load_template().triangles, view.grid)
+    scale = head.pose.scale / view.step
     visible = view.from_crop(visible_skin(head.masks), head.quad)
     mouth, left, right = (fill_polygon(points[contour], view.grid) for contour in mesh.OPENINGS)
     openings = np.maximum(left, right) + (ramp(blur(mouth, lip_inset * scale), (0.6, 1)) if lip_inset else mouth)
@@ -158,7 +159,8 @@ class Surface(Layer):
         if strength == 1:
             return self
         darken = (1 + self.darken).clip(1e-6) ** np.float32(strength) - 1  # as if it were applied that many times
-        brighten, displacement = np.float32(strength) * self.brighten, self.displacement.scaled(strength)
+        brighten = np.float32(strength) * self.brighten
+        displacement = self.displacement.scaled(strength)
         return replace(self, darken=darken, brighten=brighten, displacement=displacement)
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Surface:
@@ -183,7 +185,8 @@ class Surface(Layer):
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Paint the edit onto a head in its frame, with opacity ``amount`` in [0, 1]."""
-        scale, offsets = head.pose.scale, amount * self.displacement.of(head.points)
+        scale = head.pose.scale
+        offsets = amount * self.displacement.of(head.points)
         offsets = np.concatenate([offsets, 0.6 * offsets[mesh.OUTLINE], 0 * offsets[mesh.OUTLINE]])
         displaced = append_rings(head.points) + offsets
         if offsets.any():
@@ -219,7 +222,8 @@ class Surface(Layer):
         self, head: Head, view: Viewport, source: np.ndarray, uv: tuple[np.ndarray, np.ndarray], weight: np.ndarray
     ) -> np.ndarray:
         """Return a uint8 RGBA image as textured RGB, given chart coordinates and a weight (h, w) on the grid."""
-        texels, velocity = view.step * texels_per_eye_distance() / head.pose.scale, head.velocity / view.step
+        texels = view.step * texels_per_eye_distance() / head.pose.scale
+        velocity = head.velocity / view.step
         weight = cv2.merge([cv2.convertScaleAbs(weight, alpha=255)] * 4)
         darken, brighten = (
             _multiply_uint8(camera_blur(sample(texture, uv, padding="zeros"), 0, velocity), weight)

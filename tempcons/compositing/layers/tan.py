@@ -44,11 +44,13 @@ class Tan(Layer):
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Tan the skin around a head in its frame; ``amount`` in [0, 1] fades the tan."""
-        crop, scale = WideCrop.from_frame(head, frame), head.pose.scale
+        crop = WideCrop.from_frame(head, frame)
+        scale = head.pose.scale
         view = Viewport.around(crop.quad, frame.size).coarse(scale)
         if view.is_tiny:
             return
-        before, unit = frame.read(view.slices), scale / view.step
+        before = frame.read(view.slices)
+        unit = scale / view.step
         source = before.astype(np.float32)
         to_edge = ramp(0.5 - np.abs(np.linspace(-0.5, 0.5, len(crop.pixels), dtype=np.float32)), (0, BORDER))
         skin = view.from_crop(ramp(crop.masks.face + crop.masks.skin, (0.15, 0.6)), crop.quad)

@@ -52,13 +52,16 @@ class WrinkleRemoval(Layer):
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Fill the wrinkles of a head in its frame, with opacity ``amount`` in [0, 1]."""
-        scale, hull = head.pose.scale, points_with_forehead(head)
+        scale = head.pose.scale
+        hull = points_with_forehead(head)
         grid = Viewport.around(hull, frame.size, FEATHER * scale).coarse(scale, GRID_PX)
         if grid.is_tiny:
             return
-        before, unit = frame.read(grid.slices), scale / grid.step
+        before = frame.read(grid.slices)
+        unit = scale / grid.step
         source = np.log(before + np.float32(DARK))
-        small, pores = grid.downsample(source), gray(source - blur(source, max(PORE_SIGMA * scale, 0.7)))
+        small = grid.downsample(source)
+        pores = gray(source - blur(source, max(PORE_SIGMA * scale, 0.7)))
         skin = _bare_skin(head, grid, hull, small, grid.downsample(np.abs(pores)), self.may_have_beard)
         # Replace all but the skin with the skin's tone. Otherwise the closing would spread teeth or a light background
         # onto the skin.
@@ -82,7 +85,9 @@ def _bare_skin(
     head: Head, grid: Viewport, hull: np.ndarray, colours: np.ndarray, roughness: np.ndarray, may_have_beard: bool
 ) -> np.ndarray:
     """Segment the skin (h, w) without features and beard, given log colours (h, w, 3) and their finest contrast."""
-    points, masks, unit = grid.local(head.points), head.masks, head.pose.scale / grid.step
+    points = grid.local(head.points)
+    masks = head.masks
+    unit = head.pose.scale / grid.step
     features = fill_contours(points, (*mesh.BROWS, NOSE, mesh.OUTER_LIPS), grid.grid)
     eyes = fill_contours(points, (mesh.LEFT_EYE, mesh.RIGHT_EYE), grid.grid)
     outside = np.maximum(features, 1 - silhouette(grid.local(hull), grid.grid))

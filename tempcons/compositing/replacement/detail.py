@@ -72,7 +72,8 @@ def detail_patches(
         source = load_crop(geometry.aligned.frames, index, GRID)
         coarse_old = resized_square(old, GRID)
         coarse_new = resized_square(new, GRID)
-        change, fallback = new - old, new + resized_square(blur(source - coarse_old, LIGHT_SIGMA), size)
+        change = new - old
+        fallback = new + resized_square(blur(source - coarse_old, LIGHT_SIGMA), size)
         if removes_glasses:
             terms = remove_glasses(geometry, index, coarse_old, coarse_new, change, fallback)
             return CropValues(np.dstack(terms), index)
@@ -81,7 +82,8 @@ def detail_patches(
         if keep_eyes:  # the generator's eyes have a different gaze
             eye_region = region_mask(geometry, index, GRID, "both eyes").astype(np.float32)
             eyes = resized_square(blur(eye_region, FINE_SIGMA), size)
-            keep, change = np.maximum(keep, eyes), change - eyes * high_pass(change)
+            keep = np.maximum(keep, eyes)
+            change = change - eyes * high_pass(change)
         return CropValues(np.dstack([keep, change, fallback]), index)
 
     motion = crop_motion(geometry.aligned.frames)
@@ -97,7 +99,8 @@ def preserves_eyes(geometry: Geometry, before: Frames, after: Frames) -> bool:
     for index in evenly_spaced(len(before), SAMPLED_FRAMES):
         old, new = (high_pass(load_crop(frames, index, GRID)) for frames in (before, after))
         eyes = region_mask(geometry, index, GRID, "both eyes")
-        changed, total = changed + float(((new - old)[eyes] ** 2).sum()), total + float((old[eyes] ** 2).sum())
+        changed = changed + float(((new - old)[eyes] ** 2).sum())
+        total = total + float((old[eyes] ** 2).sum())
     return changed < MAX_EYE_CHANGE * total
 
 
@@ -106,9 +109,11 @@ def detail_weight(before: np.ndarray, after: np.ndarray) -> np.ndarray:
 
     The surviving fraction is the slope of a local regression of the structure in ``after`` on that in ``before``.
     """
-    old, new = high_pass(before), high_pass(after)
+    old = high_pass(before)
+    new = high_pass(after)
     covariance, variance = (blur(gray(old * other), FINE_SIGMA) + NOISE_STD**2 for other in (new, old))
-    change, remaining = np.sqrt(blur(gray((new - old) ** 2), FINE_SIGMA)), ramp(covariance / variance, REMAINING_RAMP)
+    change = np.sqrt(blur(gray((new - old) ** 2), FINE_SIGMA))
+    remaining = ramp(covariance / variance, REMAINING_RAMP)
     removed = cv2.dilate(ramp(change, CHANGE_RAMP) * (1 - remaining), disc(DILATION))
     return 1 - blur(removed, FINE_SIGMA)[..., None]
 

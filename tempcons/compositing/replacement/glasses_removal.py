@@ -42,8 +42,11 @@ def remove_glasses(
         before, after: (GRID, GRID, 3) the generator's images with and without the glasses.
         change, fallback: (N, N, 3) their difference, and ``after`` in the source's light.
     """
-    size, source, grid = len(change), load_crop(geometry.aligned.frames, index, GRID), (GRID, GRID)
-    points, eyes = geometry.in_crop(index, GRID), region_mask(geometry, index, GRID, "both eyes").astype(np.float32)
+    size = len(change)
+    source = load_crop(geometry.aligned.frames, index, GRID)
+    grid = (GRID, GRID)
+    points = geometry.in_crop(index, GRID)
+    eyes = region_mask(geometry, index, GRID, "both eyes").astype(np.float32)
     frame = (geometry.to_crop(index, geometry.masks(index).glasses, GRID) > FRAME_THRESHOLD).astype(np.float32)
     tinted = tinted_lens_mask(before, after)
     face = np.maximum(blur(silhouette(points, grid), 1), tinted)
@@ -71,7 +74,8 @@ def remove_glasses(
 
 def _frame_search_mask(points: np.ndarray, face: np.ndarray) -> np.ndarray:
     """Return a mask (GRID, GRID) in [0, 1] of where arms, and rims outside ``face``, can be on a mesh (468, 3)."""
-    pose, sides = load_template().pose_of(points), ([1, 1, 1], [-1, 1, 1])
+    pose = load_template().pose_of(points)
+    sides = ([1, 1, 1], [-1, 1, 1])
     boxes = (np.array(list(product(*box))) * side for box in (OUTER_RIM_BOX, ARM_BOX) for side in sides)
     rims, arms = np.reshape([silhouette(pose.to_image(box), face.shape) for box in boxes], (2, 2, GRID, GRID)).max(1)
     return np.maximum(rims * (1 - cv2.erode(face, disc(FRAME_DILATION))), arms)

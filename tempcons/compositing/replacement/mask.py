@@ -97,7 +97,8 @@ def blend_mask(
     if region == "eyes":  # glasses reach beyond the face's outline
         mask *= soften(region_mask(geometry, index, OUTLINE_GRID, "eyes"), config.feather / 2)
     elif region != "crop":
-        inside, guides = region_mask(geometry, index, OUTLINE_GRID, region), outlines or [geometry.aligned.frames]
+        inside = region_mask(geometry, index, OUTLINE_GRID, region)
+        guides = outlines or [geometry.aligned.frames]
         fitted = np.prod([snap_to_edges(inside, load_crop(frames, index, OUTLINE_GRID)) for frames in guides], axis=0)
         if not outlines:
             fitted = np.maximum(fitted, soften(region_mask(geometry, index, OUTLINE_GRID, "jaw"), JAW_MARGIN))

@@ -97,7 +97,8 @@ def paste_poisson(frame: np.ndarray, quad: np.ndarray, image: np.ndarray, mask: 
     if min(width, height) < 3:  # OpenCV fails on a region this thin
         return result
     face = np.rint(unalign(image.astype(np.float32), quad, window).clip(0, 255)).astype(np.uint8)
-    source, centre = np.ascontiguousarray(frame[window]), (left + width // 2, top + height // 2)
+    source = np.ascontiguousarray(frame[window])
+    centre = (left + width // 2, top + height // 2)
     blended = cv2.seamlessClone(face, source, inside.astype(np.uint8) * 255, centre, cv2.NORMAL_CLONE)
     result[window] = np.where(inside[..., None], blended, source)
     return result

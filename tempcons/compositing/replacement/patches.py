@@ -60,7 +60,8 @@ def reference_patches(
     if spec.protected_region == "skin_tone":  # a change of tone would show as a lighter or darker band
         renderers = renderers[0], partial(_render_in_same_tone, renderers[0], renderers[1])
     keep_eyes = spec.removes_glasses or spec.leaves_eyes_unchanged or preserves_eyes(references, before, after)
-    blink_mask, gaps = blink_masks(references), GAPS if is_every_frame else REFERENCE_GAPS
+    blink_mask = blink_masks(references)
+    gaps = GAPS if is_every_frame else REFERENCE_GAPS
     for index, patch in enumerate(detail_patches(references, renderers, size, gaps, keep_eyes, spec.removes_glasses)):
         opacity = mask(index, size) * (not spec.precedes_new_glasses or references.wears(index, "glasses"))
         yield patch.faded(opacity if keep_eyes else opacity * (1 - cv2.resize(blink_mask(index), (size, size))))

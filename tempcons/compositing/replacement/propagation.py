@@ -33,7 +33,8 @@ def dense_references(aligned: Aligned, fps: float, part: Part = "face", sparser:
         part: the part of the head that the edit changes; for "eyes", mouth movement is ignored.
         sparser: factor by which the reference frames may be farther apart.
     """
-    max_step, chosen = max(1, int(sparser * MAX_INTERVAL_S[part] * fps)), []
+    max_step = max(1, int(sparser * MAX_INTERVAL_S[part] * fps))
+    chosen = []
     drift = np.cumsum(frame_differences(aligned.frames, [EYES] if part == "eyes" else [EYES, MOUTH]))
     for scene in aligned.scenes:
         index = scene[0]
@@ -73,16 +74,21 @@ def propagate(patches: Iterable[Patch], references: Aligned, aligned: Aligned) -
 
 def _interpolate_patches(ends: dict[int, Patch], frames: Frames) -> Iterator[Patch]:
     """Yield the patches between two reference frames, given by index. Only the window that these change is computed."""
-    (first, last), [size] = ends, {len(patch.keep) for patch in ends.values()}
-    boxes, margin = np.array([patch.box for patch in ends.values()]), round(MOTION_MARGIN * size)
-    (left, top), (right, bottom) = (boxes[:, :2].min(0) - margin).clip(0), boxes[:, 2:].max(0) + margin
+    first, last = ends
+    [size] = {len(patch.keep) for patch in ends.values()}
+    boxes = np.array([patch.box for patch in ends.values()])
+    margin = round(MOTION_MARGIN * size)
+    left, top = (boxes[:, :2].min(0) - margin).clip(0)
+    right, bottom = boxes[:, 2:].max(0) + margin
     window = slice(top, bottom), slice(left, right)
 
     films = {index: np.dstack([patch.add, 1 - patch.keep]).astype(np.float32) for index, patch in ends.items()}
     sources = {index: structure(load_crop(frames, index, GRID)) for index in ends}
     grid = pixel_grid((size, size))[window]
     for current in range(first + 1, last):
-        source, warped, weights = structure(load_crop(frames, current, GRID)), [], []
+        source = structure(load_crop(frames, current, GRID))
+        warped = []
+        weights = []
         for index, other in ((first, last), (last, first)):
             flow, visible = (cv2.resize(part, (size, size))[window] for part in correspond(source, sources[index]))
             warped.append(sample(films[index], grid + flow * (size / GRID), cv2.INTER_CUBIC))

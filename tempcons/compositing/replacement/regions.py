@@ -33,8 +33,11 @@ def region_mask(geometry: Geometry, index: int, size: int, region: Region) -> np
     """
     if region == "crop":
         return np.ones((size, size), bool)
-    template, points, grid = load_template(), geometry.in_crop(index, size), (size, size)
-    pose, height = template.pose_of(points), template.shape[:, 1]
+    template = load_template()
+    points = geometry.in_crop(index, size)
+    grid = (size, size)
+    pose = template.pose_of(points)
+    height = template.shape[:, 1]
     if region == "both eyes":
         eyes = np.maximum(*(silhouette(points[eye], grid) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE)))
         return cv2.dilate(eyes, disc(2 * round(LID_DILATION * size) + 1)) > 0.5
@@ -73,7 +76,8 @@ def extend_to_hair(face: np.ndarray) -> np.ndarray:
     if not face.any():
         return face
     rows, columns = np.nonzero(face)
-    middle, chin = columns.mean(), rows.max()
+    middle = columns.mean()
+    chin = rows.max()
     scale_x, scale_y = HAIR_SCALE
     matrix = np.array([[scale_x, 0, middle * (1 - scale_x)], [0, scale_y, chin * (1 - scale_y)]], np.float32)
     return face | cv2.warpAffine(face.astype(np.uint8), matrix, face.shape).astype(bool)

@@ -85,7 +85,8 @@ def _agreement(first: np.ndarray, second: np.ndarray) -> np.ndarray:
 
 def warp_to_frame(frame: CropValues, to: int, motion: Motion) -> np.ndarray:
     """Warp a frame's values onto the frame at position ``to``."""
-    flow, size = motion(to, frame.position), len(frame.values)
+    flow = motion(to, frame.position)
+    size = len(frame.values)
     return warp_image(frame.values, cv2.resize(flow * (size / len(flow)), (size, size)))
 
 

@@ -56,7 +56,9 @@ def tune_borders(
     if domain == "out":
         finding = "an out-of-domain edit changes the whole image, so no border can match the source"
         raise ConfigError("stitch", f"{finding} (paper, Section 3.4)", "set stitch=feather or stitch=poisson")
-    codes, generator, frames = last.codes, require_stylegan(last.generator, "stitch=tuned"), last.frames
+    codes = last.codes
+    generator = require_stylegan(last.generator, "stitch=tuned")
+    frames = last.frames
     depends = {
         "geometry": geometry,
         "edited": last,
@@ -66,7 +68,8 @@ def tune_borders(
     }
 
     def load_batch(positions: range) -> Batch:
-        size, indices = frames.size[0], list(positions)
+        size = frames.size[0]
+        indices = list(positions)
         regions = {i: region_mask(geometry, i, size, config.region) for i in indices}
         masks = [border_masks(regions[i], aligned.quads[i], clip.frames.size, tuning) for i in indices]
         border, content = (torch.from_numpy(np.stack(kind)[:, None]).float() for kind in zip(*masks, strict=True))
@@ -101,7 +104,9 @@ def tune_scenes(
         load: reads the data of a group.
         folder: receives the frames, and after each group a checkpoint from which a stopped run resumes.
     """
-    tuned, checkpoint, done = copy.deepcopy(generator).to(device), folder / "generator.safetensors", 0
+    tuned = copy.deepcopy(generator).to(device)
+    checkpoint = folder / "generator.safetensors"
+    done = 0
     tuned.checkpointing = trainer.checkpointing
     if checkpoint.exists():
         state, info = load_state(checkpoint)
@@ -152,10 +157,12 @@ def border_masks(
     Source: the masks of Tzaban et al. 2022.
     """
     size = len(region)
-    rim, width = np.ones_like(region), round(tuning.edge * size)
+    rim = np.ones_like(region)
+    width = round(tuning.edge * size)
     rim[width : size - width, width : size - width] = False
     border = (dilated(region, tuning.reach) & ~region) | (region & rim)
-    matrix, (v, u) = crop_to_source(quad, size), np.mgrid[:size, :size]
+    matrix = crop_to_source(quad, size)
+    v, u = np.mgrid[:size, :size]
     x, y = np.tensordot(matrix[:, :2], np.stack([u, v]), 1) + matrix[:, 2, None, None]
     in_frame = (x >= 0) & (y >= 0) & (x <= frame_size[1] - 1) & (y <= frame_size[0] - 1)
     return border & in_frame, region & ~border

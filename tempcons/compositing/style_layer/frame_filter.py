@@ -12,7 +12,8 @@ from tempcons.base.settings.frame_filter import FrameFilter
 
 CROP_PX = 512  # the filter's lengths are in pixels of a face crop of this side
 LUMA = np.array([0.299, 0.587, 0.114], np.float32)
-GRAPHITE, PAPER = np.array([0.10, 0.10, 0.11], np.float32), np.array([0.98, 0.97, 0.945], np.float32)
+GRAPHITE = np.array([0.10, 0.10, 0.11], np.float32)
+PAPER = np.array([0.98, 0.97, 0.945], np.float32)
 BLACK_LEVEL = 0.08  # added before a logarithm, because dark areas are noisy
 
 

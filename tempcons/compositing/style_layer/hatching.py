@@ -30,14 +30,17 @@ LAYERS = (52, (0.0, 0.08)), (-35, (0.28, 0.55))
 
 def track_cells(frames: Iterable[np.ndarray], unit: float) -> np.ndarray:
     """Return how far the strokes of each cell have moved, (T, rows, columns, 2) px, for frames (H, W, 3) uint8."""
-    steps, previous, network = [], None, DISFlow(upscale=1)
+    steps = []
+    previous = None
+    network = DISFlow(upscale=1)
     for frame in frames:
         size = np.array(frame.shape[1::-1])
         cells = np.ceil(size / (CELL * unit)).astype(int).tolist()
         small = np.maximum(size * FLOW_PX // size.max(), FLOW_PX // 4)
         grey = cv2.resize(cv2.cvtColor(frame, cv2.COLOR_RGB2GRAY), small.tolist(), interpolation=cv2.INTER_AREA)
         previous = grey if previous is None else previous
-        flow, change = network.estimate(previous, grey) * size / small, cv2.absdiff(previous, grey)[..., None]
+        flow = network.estimate(previous, grey) * size / small
+        change = cv2.absdiff(previous, grey)[..., None]
         means = cv2.resize(np.dstack([flow * change, change]), cells, interpolation=cv2.INTER_AREA)
         steps.append(means[..., :2] / (means[..., 2:] + 1e-6) * ramp(means[..., 2:], STILL_RAMP))
         previous = grey
@@ -59,7 +62,8 @@ def hatch(drawing: np.ndarray, offsets: np.ndarray, unit: float, contrast: float
 
 def _strokes(size: tuple[int, ...], offsets: np.ndarray, unit: float) -> np.ndarray:
     """Return (H, W, layers): at each pixel, the strokes of its four cells, weighted so that the contrast is even."""
-    grid, total = pixel_grid(size), np.zeros((*size, len(LAYERS)), np.float32)
+    grid = pixel_grid(size)
+    total = np.zeros((*size, len(LAYERS)), np.float32)
     axes = [[_cells(side, count, odd) for odd in (0, 1)] for side, count in zip(size, offsets.shape, strict=False)]
     for number, ((rows, down), (columns, across)) in enumerate(product(*axes)):
         shifts = ((number * TILE / 4 - offsets / unit) % TILE).astype(np.float32).take(rows, 0).take(columns, 1)
@@ -79,9 +83,11 @@ def _cells(side: int, count: int, odd: int) -> tuple[np.ndarray, np.ndarray]:
 @cache
 def _tile() -> np.ndarray:
     """Return periodic noise (TILE, TILE, layers) of short parallel strokes, about 5 px apart, with unit variance."""
-    (y, x), layers = np.meshgrid(np.fft.fftfreq(TILE), np.fft.fftfreq(TILE), indexing="ij"), []
+    y, x = np.meshgrid(np.fft.fftfreq(TILE), np.fft.fftfreq(TILE), indexing="ij")
+    layers = []
     for angle, _ in LAYERS:
-        cos, sin = np.cos(np.radians(angle)), np.sin(np.radians(angle))
+        cos = np.cos(np.radians(angle))
+        sin = np.sin(np.radians(angle))
         along, across = cos * x - sin * y, sin * x + cos * y
         band = np.exp(-((along / 0.022) ** 2) - ((np.abs(across) - 0.2) / 0.14) ** 2) + 0.05  # 0.05 adds paper grain
         noise = np.fft.ifft2(np.fft.fft2(np.random.default_rng(abs(angle)).standard_normal((TILE, TILE))) * band).real

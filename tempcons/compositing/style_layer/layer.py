@@ -46,8 +46,12 @@ class StyleLayer:
     def __init__(
         self, clip: Clip, geometry: Geometry, frame_filter: FrameFilter, spec: LayerSpec, config: StitchConfig
     ) -> None:
-        self.geometry, self.filter, self.spec, self.config = geometry, frame_filter, spec, config
-        self.frame_ids, self.weight = clip.frame_ids, float(np.clip(spec.strength, 0, 1))
+        self.geometry = geometry
+        self.filter = frame_filter
+        self.spec = spec
+        self.config = config
+        self.frame_ids = clip.frame_ids
+        self.weight = float(np.clip(spec.strength, 0, 1))
         # One size for the whole clip, so that lines and strokes keep their width.
         self.unit = max(float(np.median(side_px(geometry.aligned.quads))) / CROP_PX, MIN_UNIT)
         self.offsets = track_cells(clip.frames.stream(), self.unit) if frame_filter.hatching else None
@@ -63,7 +67,8 @@ class StyleLayer:
             shown: the ids of the frames to encode, or None for all. Other frames yield empty bytes.
         """
         assert direct.unedited is not None
-        geometry, size = self.geometry, max(after.size[0], CROP_PX)
+        geometry = self.geometry
+        size = max(after.size[0], CROP_PX)
         sharpening = self.filter.sharpening if close_up or after.size[0] >= CROP_PX else FULL_SHARPENING
         face_mask = edit_mask(geometry, direct.unedited.frames, after, self.spec, self.config)
         change = partial(self._change, direct.unedited.frames, direct.frames)
@@ -87,7 +92,8 @@ class StyleLayer:
             if shown is not None and frame_id not in shown:
                 yield b""
                 continue
-            head, opacity = render(index, size), mask_at(index)
+            head = render(index, size)
+            opacity = mask_at(index)
             head += sharpening * (head - blur(head, SHARPENING_SIGMA)) + resized_square(correction_at(index), size)
             head += self.weight * self.filter.shading * (255 * on_paper(darkness_of(head / 255)) - head)
             image = np.dstack([head * dilated(opacity > 0, MARGIN)[..., None], 255 * opacity])
@@ -105,7 +111,9 @@ class StyleLayer:
 
     def _render_head(self, index: int, png: bytes, frame: np.ndarray, amount: float) -> np.ndarray:
         image = np.asarray(cv2.imdecode(np.frombuffer(png, np.uint8), cv2.IMREAD_UNCHANGED))
-        head, mask, aligned = image[..., :3], image[..., 3] / np.float32(255), self.geometry.aligned
+        head = image[..., :3]
+        mask = image[..., 3] / np.float32(255)
+        aligned = self.geometry.aligned
         blend = paste_poisson if self.config.mode == "poisson" else paste_feathered
         pasted = blend(frame, aligned.quads[index], head, mask)
         if self.offsets is not None:  # the frame's strokes continue over the head

@@ -148,12 +148,14 @@ class Evaluator:
         """Return a device's part of a row. The keys of an additional flow end with its rank, as in ``e_warp/1``."""
         if t in self.skipped:
             return {"frame": t}
-        image, values = frames.images([t]).to(device), dict[str, Tensor]()
+        image = frames.images([t]).to(device)
+        values = dict[str, Tensor]()
         flows = {rank: flow for rank, flow in enumerate(self.flows) if self._device_of(flow) == device}
         if flows and (t, t + 1) in self.neighbours:
             following = frames.images([t + 1]).to(device)
             for rank, flow in flows.items():
-                pair, suffix = OwnFlow.estimate(flow, image, following, self.flow_size), f"/{rank}" * (rank > 0)
+                pair = OwnFlow.estimate(flow, image, following, self.flow_size)
+                suffix = f"/{rank}" * (rank > 0)
                 values |= {f"e_warp{suffix}": pair.e_warp, f"motion_px{suffix}": pair.motion_px}
             if 0 in flows and self.source is not None:
                 values["e_warp_lai2018"] = self._source_flow(self.source, (t, t + 1)).error(image, following)

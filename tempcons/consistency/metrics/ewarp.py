@@ -72,7 +72,8 @@ class SourceFlow:
     """
 
     def __init__(self, forward: Tensor, backward: Tensor) -> None:
-        self.flow, self.visible = forward.cpu().clone(), visible_lai(forward, backward).bool().cpu()
+        self.flow = forward.cpu().clone()
+        self.visible = visible_lai(forward, backward).bool().cpu()
 
     @classmethod
     def estimate(cls, flow: FlowNetwork, a: Tensor, b: Tensor, size: tuple[int, int]) -> SourceFlow:
@@ -85,7 +86,8 @@ class SourceFlow:
         Unlike :func:`e_warp`, this averages over channels, masks motion boundaries, and is 0 if nothing is visible.
         """
         a, b = (_resized(images, self.flow.shape[2:]) for images in (a, b))
-        error, mask = _squared_error(a, b, self.flow.to(a)).mean(1, keepdim=True), self.visible.to(a)
+        error = _squared_error(a, b, self.flow.to(a)).mean(1, keepdim=True)
+        mask = self.visible.to(a)
         return (error * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3)).clamp_min(1)
 
 
@@ -113,7 +115,8 @@ def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor, value_range: ValueR
         0.75
     """
     check_shape(mask, (len(a), 1, *a.shape[-2:]), "mask")
-    value_range, flow = range_of(a, value_range), flow.float()
+    value_range = range_of(a, value_range)
+    flow = flow.float()
     error = _squared_error(normalised(a, value_range, "a"), normalised(b, value_range, "b"), flow)
     mask = mask.float() * in_bounds_mask(flow)
     return (error.sum(1, keepdim=True) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))

@@ -86,7 +86,8 @@ class WarpError(Metric):
         # As a submodule, RAFT would enter the user's checkpoints, and follow their model's half() and train().
         with _in_float32():
             vars(self)["flow"] = FLOWS[flow]() if isinstance(flow, str) else flow
-        self.value_range, self.size = value_range, size
+        self.value_range = value_range
+        self.size = size
         self.add_state("errors", torch.zeros(2, dtype=torch.float32), dist_reduce_fx="sum")
         self.add_state("pairs", torch.zeros(2, dtype=torch.long), dist_reduce_fx="sum")
         # A MetricCollection merges the metrics whose states are equal after the first video, which can be by chance.
@@ -109,7 +110,8 @@ class WarpError(Metric):
         """
         given = {"video": video} if source is None else {"video": video, "source": source}
         clips = {name: as_clips(values, name) for name, values in given.items()}
-        (count, length, _, height, width), device = clips["video"].shape, clips["video"].device
+        count, length, _, height, width = clips["video"].shape
+        device = clips["video"].device
         side = min(reduced_size((height, width), self.size))
         if side < MIN_SIDE:
             raise ValueError(f"video needs frames of {MIN_SIDE} px or more, got {side} px")

@@ -36,10 +36,12 @@ class Appearance:
     """
 
     def __init__(self, scene: SceneFrames) -> None:
-        self.scene, self.size = scene, size_of(scene.guide(scene.good[0]))
+        self.scene = scene
+        self.size = size_of(scene.guide(scene.good[0]))
         samples = [scene.guide(scene.good[index])[::4, ::4] for index in evenly_spaced(len(scene.good), PALETTE_FRAMES)]
         self.palette = _picture(np.vstack(samples)).quantize(COLOURS, Image.Quantize.MAXCOVERAGE)
-        colours, cells = np.reshape(self.palette.getpalette() or [], (-1, 3)), reduced_size(self.size, CELLS)
+        colours = np.reshape(self.palette.getpalette() or [], (-1, 3))
+        cells = reduced_size(self.size, CELLS)
         self.shape = len(colours), *cells
         self.kernels = [
             _gaussian(colours / SIGMA_INTENSITY),
@@ -50,7 +52,8 @@ class Appearance:
         self.x, self.y = cv2.split(places.clip(0, np.subtract(cells, 1)[::-1]).astype(np.float32))
         self.cell = (np.rint(self.y) * cells[1] + np.rint(self.x)).astype(np.intp)
         kept = 2 * REACH_FRAMES + scene.window
-        self._labels, self._grid = shared_cache(self._find_labels, kept), shared_cache(self._make_grid, kept)
+        self._labels = shared_cache(self._find_labels, kept)
+        self._grid = shared_cache(self._make_grid, kept)
 
     def steady(self, position: int, target: np.ndarray, known: np.ndarray) -> np.ndarray:
         """Return a frame's edit (h, w, C) with steady colours. It keeps its own detail and outlines.
@@ -59,7 +62,9 @@ class Appearance:
             target: (h, w, C) the steady colours that the flow has found. They carry over to what looks alike nearby.
             known: (h, w) from 0 to 1: where the target holds.
         """
-        own, grid, good = self.scene.edit(position), self._grid(position), self.scene.good
+        own = self.scene.edit(position)
+        grid = self._grid(position)
+        good = self.scene.good
         around = np.zeros_like(grid)
         for other in good[bisect_left(good, position - REACH_FRAMES + 1) : bisect_left(good, position + REACH_FRAMES)]:
             around += (REACH_FRAMES - abs(other - position)) * self._grid(other)
@@ -123,7 +128,8 @@ def _without_new_hues(offset: np.ndarray, to_mean: np.ndarray) -> np.ndarray:
     """
     to_chroma = np.zeros((offset.shape[2],) * 2)
     to_chroma[:3, :3] = np.eye(3) - 1 / 3
-    chroma, limit = cv2.transform(offset, to_chroma), cv2.transform(to_mean, to_chroma)
+    chroma = cv2.transform(offset, to_chroma)
+    limit = cv2.transform(to_mean, to_chroma)
     return offset - chroma + cv2.min(cv2.max(chroma, np.minimum(limit, -FAINT)), np.maximum(limit, FAINT))
 
 

@@ -56,15 +56,19 @@ def average(
         sigma: the offset is smoothed over this many pixels.
         flicker: (h, w) the intensity by which the edit usually changes between frames.
     """
-    gain, total, tolerance = np.ones(own.shape[2]), sum(shares), np.maximum(flicker / USUAL_FLICKER, 1) ** 2
+    gain = np.ones(own.shape[2])
+    total = sum(shares)
+    tolerance = np.maximum(flicker / USUAL_FLICKER, 1) ** 2
     grey = luma(own)
-    colours, wobbles = np.zeros_like(own), np.zeros((*own.shape[:2], 2), np.float32)
+    colours = np.zeros_like(own)
+    wobbles = np.zeros((*own.shape[:2], 2), np.float32)
     real = np.zeros((*own.shape[:2], 3), np.float32)
     colour_weight, shape_weight = np.zeros((2, *own.shape[:2]), np.float32)
     own_vote, *votes = _votes(own, others, shares)
     for other, mask, share, vote in zip(others, masks, shares, votes, strict=True):
         gain += share / other.gain
-        difference, visible = other.image - own, other.visible * mask * (share / total)
+        difference = other.image - own
+        visible = other.visible * mask * (share / total)
         alike = visible * vote * below(detail_difference(luma(other.image), grey) / tolerance, OTHER_DETAIL)
         alike *= below(fast_blur(energy(luma(difference)), 2) / tolerance, OTHER_BRIGHTNESS)
         colours += weighted(difference, alike)
@@ -73,8 +77,10 @@ def average(
             real -= weighted(other.real_change, alike)
         wobbles += weighted(other.wobble, visible)
         shape_weight += visible
-    gain, part = gain / (1 + total), total / (1 + total)
-    offset, real = fill(colours, colour_weight, sigma), fill(real, colour_weight, sigma)
+    gain = gain / (1 + total)
+    part = total / (1 + total)
+    offset = fill(colours, colour_weight, sigma)
+    real = fill(real, colour_weight, sigma)
     # An offset that the source would also get is a real change, such as the shading of a turning head. Leave it out.
     real -= mean_colour(real).astype(np.float32)  # the gain has covered the mean
     offset[..., :3] -= real.clip(np.minimum(offset[..., :3], 0), np.maximum(offset[..., :3], 0))

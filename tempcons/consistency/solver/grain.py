@@ -22,7 +22,8 @@ def find_grain(scene: SceneFrames, position: int, frames: Mapping[int, Registere
     if not scene.has_source or not others:
         return np.zeros_like(frames[position].visible)
     nearest = min(others, key=lambda other: abs(other - position))
-    frame, source = frames[nearest], scene.guide(position)
+    frame = frames[nearest]
+    source = scene.guide(position)
     real = structure(source - warp(scene.guide(nearest), frame.flow))
     edited = structure(scene.edit(position) - frame.unregistered)
     products = cv2.merge([real * edited, real * real, edited * edited, structure(source) ** 2])

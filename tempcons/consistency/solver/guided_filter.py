@@ -22,13 +22,15 @@ def guided_filter(image: np.ndarray, guide: np.ndarray) -> np.ndarray:
         return fast_blur(cv2.resize(values, small[::-1]), SIGMA_PX / 4)
 
     image, colours = (cv2.resize(x, (2 * small[1], 2 * small[0])) for x in (image, guide[..., :3]))
-    image_mean, colour_mean = mean(image), mean(colours)
+    image_mean = mean(image)
+    colour_mean = mean(colours)
     channels = list(zip(cv2.split(colours), cv2.split(colour_mean), strict=True))
     rows = [list(cv2.split(mean(weighted(colours, x)) - weighted(colour_mean, x_mean))) for x, x_mean in channels]
     slopes = [mean(weighted(image, x)) - weighted(image_mean, x_mean) for x, x_mean in channels]
     for index in range(3):  # Gauss-Jordan elimination; np.linalg.solve is slow for many small systems
         pivot = 1 / (rows[index][index] + MIN_EDGE**2)
-        rows[index], slopes[index] = [entry * pivot for entry in rows[index]], weighted(slopes[index], pivot)
+        rows[index] = [entry * pivot for entry in rows[index]]
+        slopes[index] = weighted(slopes[index], pivot)
         for other in {0, 1, 2} - {index}:
             factor = rows[other][index]
             slopes[other] -= weighted(slopes[index], factor)

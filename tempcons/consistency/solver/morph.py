@@ -35,7 +35,8 @@ class Morph:
 def morph_references(scene: SceneFrames, position: int, references: Sequence[Reference]) -> Morph:
     """Warp the reference frames onto a frame, and weight them by their distance in time."""
     links = [scene.link(position, reference.position) for reference in references]
-    flows, shares = [link.flow for link in links], [1.0]
+    flows = [link.flow for link in links]
+    shares = [1.0]
     if len(references) == 2:  # warp both to an intermediate shape, or each shape would appear twice
         now, first, last = (scene.shown(t) for t in (position, references[0].position, references[1].position))
         progress = (now - first) / max(last - first, 1)

@@ -66,8 +66,10 @@ def _squared_steps(images: Sequence[np.ndarray], visible: Sequence[np.ndarray]) 
     Args:
         visible: (h, w) for each image: 0 where the source explains its change.
     """
-    stack, weights = np.stack([fast_blur(luma(image), 1) for image in images]), np.stack(visible)
-    weight, steps = weights[:-2] * weights[1:-1] * weights[2:], np.diff(stack, axis=0) ** 2
+    stack = np.stack([fast_blur(luma(image), 1) for image in images])
+    weights = np.stack(visible)
+    weight = weights[:-2] * weights[1:-1] * weights[2:]
+    steps = np.diff(stack, axis=0) ** 2
     return weight * (steps[:-1] + steps[1:]) / 2, weight * (stack[2:] - stack[:-2]) ** 2
 
 
@@ -78,7 +80,8 @@ def _usual_flicker(near: np.ndarray, far: np.ndarray, edges: np.ndarray) -> np.n
         near, far: (h, w) the mean squared differences of frames that are one apart, and two apart.
         edges: (h, w) the source's structure. Flat areas can't show flicker, so they hardly count.
     """
-    levels, weights = fast_blur(near, 2)[::2, ::2].ravel(), np.abs(edges[::2, ::2]).ravel() + 1e-3
+    levels = fast_blur(near, 2)[::2, ::2].ravel()
+    weights = np.abs(edges[::2, ::2]).ravel() + 1e-3
     order = levels.argsort()
     cumulative = weights[order].cumsum()
     overall = np.sqrt(levels[order[np.searchsorted(cumulative, cumulative[-1] / 2)]])
@@ -95,16 +98,19 @@ def _sliding(
 
     A shape that wobbles returns to its place, so its successive steps tend to have opposite directions.
     """
-    slips, edges = [], []
+    slips = []
+    edges = []
     for first, second in pairwise(frames):
         slip = scene.step(first, second).slip
         flow = resized_flow(frames[first].flow, size_of(slip))
         slips.append(warp(slip, flow))
         edges.append(frames[first].visible * warp(energy(structures[first]), frames[first].flow))
     weights = np.stack([resized(edge, size_of(slips[0])) for edge in edges])
-    weights, (x, y) = np.minimum(weights[:-1], weights[1:]), np.moveaxis(np.stack(slips), 3, 0)
+    weights = np.minimum(weights[:-1], weights[1:])
+    x, y = np.moveaxis(np.stack(slips), 3, 0)
     squares = x * x + y * y
-    onward, speed = x[:-1] * x[1:] + y[:-1] * y[1:], (squares[:-1] + squares[1:]) / 2
+    onward = x[:-1] * x[1:] + y[:-1] * y[1:]
+    speed = (squares[:-1] + squares[1:]) / 2
     total = fast_blur(weights.mean(0), 2) + MIN_EDGE**2
     onward, speed = (fast_blur((weights * values).mean(0), 2) / total for values in (onward, speed))
     least = MIN_SPEED_PX * np.maximum(resized(flicker, size_of(onward)), 1)

@@ -80,7 +80,8 @@ def finest_detail(image: np.ndarray) -> np.ndarray:
 
 def normalise_contrast(frame: np.ndarray) -> np.ndarray:
     """Remove what flickers most from a frame: its brightness, colour and contrast. The result is (H, W) float32."""
-    grey, window = luma(frame).astype(np.float32), (CONTRAST_WINDOW_PX, CONTRAST_WINDOW_PX)
+    grey = luma(frame).astype(np.float32)
+    window = (CONTRAST_WINDOW_PX, CONTRAST_WINDOW_PX)
     difference = grey - cv2.blur(grey, window)
     contrast = np.sqrt(cv2.blur(difference**2, window).clip(0)) + MIN_CONTRAST
     return np.clip(128 + 40 * difference / contrast, 0, 255)

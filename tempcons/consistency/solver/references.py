@@ -49,8 +49,11 @@ class References:
     """
 
     def __init__(self, scene: SceneFrames, appearance: Appearance | None, reach: int, threads: int) -> None:
-        self.scene, self.positions, self.appearance = scene, scene.survey.references, appearance
-        self.reach, self.threads = reach, threads
+        self.scene = scene
+        self.positions = scene.survey.references
+        self.appearance = appearance
+        self.reach = reach
+        self.threads = threads
 
     def starting_at(self, start: int) -> Iterator[Reference]:
         """Yield the reference frames from an index on, while some threads compute the next ones."""
@@ -58,7 +61,8 @@ class References:
 
     def _neighbourhoods(self, start: int) -> Iterator[tuple[int, dict[int, Reference]]]:
         """Yield each index, and the first round's results within its reach."""
-        count, near = len(self.positions), dict[int, Reference]()
+        count = len(self.positions)
+        near = dict[int, Reference]()
         results = in_parallel(self._first_round, range(max(start - self.reach, 0), count), self.threads)
         for index in range(start, count):
             within = range(max(index - self.reach, 0), min(index + self.reach + 1, count))
@@ -66,7 +70,10 @@ class References:
             yield index, near
 
     def _second_round(self, index: int, near: Mapping[int, Reference]) -> Reference:
-        own, others, weights, shares = near[index], [], [], []
+        own = near[index]
+        others = []
+        weights = []
+        shares = []
         for other, reference in near.items():
             if other != index:
                 others.append(self.scene.register(own.position, own.image, reference.position, reference.image))
@@ -75,7 +82,8 @@ class References:
         second = average(own.image, others, weights, shares, FAR_SIGMA_PX, own.flicker)
         if own.noise:
             noise = own.noise.among([other.noise for other in near.values() if other.noise])
-            own, second = replace(own, noise=noise), noise.without_real_change(second)
+            own = replace(own, noise=noise)
+            second = noise.without_real_change(second)
         correction = own.correction.then(second)
         correction = self._by_appearance(own.position, correction, own.unrest, others)
         return replace(own, correction=correction, image=correction.apply(self.scene.edit(own.position)))
@@ -93,13 +101,16 @@ class References:
         return replace(correction, offset=correction.offset + weighted(steady - image, unrest * fast_blur(1 - seen, 1)))
 
     def _first_round(self, index: int) -> Reference:
-        scene, position = self.scene, self.positions[index]
+        scene = self.scene
+        position = self.positions[index]
         first = self.positions[index - 1] if index else scene.good[0]
         last = self.positions[index + 1] if index + 1 < len(self.positions) else scene.good[-1]
-        own, nearby = scene.edit(position), (other for other in scene.good if first <= other <= last)
+        own = scene.edit(position)
+        nearby = (other for other in scene.good if first <= other <= last)
         frames = {other: scene.register(position, own, other, scene.edit(other)) for other in nearby}
         own_motion, flicker = find_own_motion(scene, position, frames)
-        others, usable = [frame for other, frame in frames.items() if other != position], 1 - own_motion
+        others = [frame for other, frame in frames.items() if other != position]
+        usable = 1 - own_motion
         correction = average(own, others, [usable] * len(others), [1.0] * len(others), NEAR_SIGMA_PX, flicker)
         strongest = max(flicker.max(), self.appearance.chroma_flicker(list(frames))) if self.appearance else 0
         unrest = float(np.interp(strongest, STRONG_FLICKER, (0, 1)))

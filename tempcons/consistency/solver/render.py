@@ -63,7 +63,8 @@ def render_frame(
         strength: from 0, which gives the own edit, to 1.
     """
     references = [layer.reference for layer in layers]
-    size, morph = size_of(own), morph_references(scene, position, references)
+    size = size_of(own)
+    morph = morph_references(scene, position, references)
     fit, plausible = _fit_own_edit(scene, appearance, position, morph)
     given = own
     own = scaled(warp(own, resized_flow(strength * fit.shape, size), sharp=True), fit.gain**strength)
@@ -94,7 +95,8 @@ def _fit_own_edit(
     Returns:
         The correction, whose offset is on the morph's grid; and a mask (h, w) of where the morph is plausible.
     """
-    known, own = morph.colour_weight, scene.edit(position)
+    known = morph.colour_weight
+    own = scene.edit(position)
     gain = gain_between(own, morph.image, known)
     own = scaled(own, gain)
     wobble = scene.wobble(position, morph.image, own)
@@ -130,10 +132,13 @@ def _cross_fade(first: np.ndarray, second: np.ndarray, small_share: np.ndarray) 
     Where two textures differ, their mean has less contrast than either (Heitz and Neyret 2018). The video would pulse:
     sharp at each reference frame, and soft halfway between them.
     """
-    size, small_size = size_of(first), size_of(small_share)
-    share, sigma = resized(fast_blur(small_share, 1), size), DETAIL_SIGMA_PX * size[0] / small_size[0]
+    size = size_of(first)
+    small_size = size_of(small_share)
+    share = resized(fast_blur(small_share, 1), size)
+    sigma = DETAIL_SIGMA_PX * size[0] / small_size[0]
     mix = cv2.blendLinear(first, second, 1 - share, share)
-    images, added = (luma(mix), luma(second) - luma(first)), np.zeros(size, np.float32)
+    images = (luma(mix), luma(second) - luma(first))
+    added = np.zeros(size, np.float32)
     for band in FINE_SIGMA_PX, sigma:  # the finer a band is, the more the two differ in it
         coarser = [fast_blur(image, band) for image in images]
         detail, difference = (image - rest for image, rest in zip(images, coarser, strict=True))

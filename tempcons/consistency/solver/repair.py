@@ -14,8 +14,10 @@ FLAT_RATIO = 0.3  # an edit is flat where it has less than this fraction of its 
 
 def filled_frame(scene: SceneFrames, position: int, neighbours: Mapping[int, np.ndarray]) -> np.ndarray:
     """Interpolate a frame (H, W, C) from the steady frames on either side of it, or on one, by their positions."""
-    first, last = min(neighbours), max(neighbours)
-    size, progress = size_of(neighbours[first]), (position - first) / (last - first) if last > first else 0.0
+    first = min(neighbours)
+    last = max(neighbours)
+    size = size_of(neighbours[first])
+    progress = (position - first) / (last - first) if last > first else 0.0
     if scene.has_source:
         follows = 1 - _overlay(scene, first, last) * (last > first)
         images = [_along_source(scene, position, other, image, follows) for other, image in neighbours.items()]
@@ -30,7 +32,8 @@ def filled_frame(scene: SceneFrames, position: int, neighbours: Mapping[int, np.
 
 def _along_source(scene: SceneFrames, position: int, other: int, image: np.ndarray, follows: np.ndarray) -> np.ndarray:
     """Move another frame's steady image to a position, where the mask (h, w) says that it follows the source."""
-    size, flow = size_of(image), weighted(scene.link(position, other).flow, cv2.erode(follows, np.ones((5, 5))))
+    size = size_of(image)
+    flow = weighted(scene.link(position, other).flow, cv2.erode(follows, np.ones((5, 5))))
     image = warp(image, resized_flow(flow, size), sharp=True)
     if position in scene.survey.missed:  # the frame's source may show what its neighbours lack, such as a blink
         new = scene.guide(position) - warp(scene.guide(other), flow, sharp=True)
@@ -46,7 +49,9 @@ def _overlay(scene: SceneFrames, first: int, last: int) -> np.ndarray:
 
 def _shows_source(scene: SceneFrames, position: int) -> np.ndarray:
     """Return a soft mask (h, w) that is 0 where the edit is flat and has another colour than its source."""
-    edit, source, square = scene.edit(position), scene.guide(position), np.ones((3, 3))
+    edit = scene.edit(position)
+    source = scene.guide(position)
+    square = np.ones((3, 3))
     in_edit, in_source = (cv2.morphologyEx(luma(image), cv2.MORPH_GRADIENT, square) + 1 for image in (edit, source))
     contrast = cv2.erode(1 - below((in_edit / in_source) ** 2, FLAT_RATIO), square)
     return np.maximum(contrast, below(energy(edit[..., :3] - source), NEW_OBJECT))

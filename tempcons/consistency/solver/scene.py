@@ -98,14 +98,23 @@ class SceneFrames:
     def __init__(
         self, videos: Videos, survey: SceneSurvey, box: Box, light: np.ndarray, window: int, threads: int
     ) -> None:
-        self.videos, self.survey, self.box, self.light = videos, survey, box, light
-        self.good, self.has_source = survey.good, videos.small_source is not None
+        self.videos = videos
+        self.survey = survey
+        self.box = box
+        self.light = light
+        self.good = survey.good
+        self.has_source = videos.small_source is not None
         self._drawings = sorted(set(map(self.shown, self.good)))
         self._references = sorted(set(map(self.shown, survey.references)))
-        self.window, cached = window, partial(shared_cache, size=FRAMES_KEPT * threads)
-        self.edit, self.guide, self._tolerance = cached(self._edit), cached(self._guide), cached(self._find_tolerance)
-        self.additions, self.reshaped = cached(self._additions), shared_cache(self._find_reshaped, 3 * threads)
-        self._flow, self.step = shared_cache(self._estimate_flow, 3 * window), shared_cache(self._step, 2 * window)
+        self.window = window
+        cached = partial(shared_cache, size=FRAMES_KEPT * threads)
+        self.edit = cached(self._edit)
+        self.guide = cached(self._guide)
+        self._tolerance = cached(self._find_tolerance)
+        self.additions = cached(self._additions)
+        self.reshaped = shared_cache(self._find_reshaped, 3 * threads)
+        self._flow = shared_cache(self._estimate_flow, 3 * window)
+        self.step = shared_cache(self._step, 2 * window)
 
     def shown(self, position: int) -> int:
         """Return the frame of the source that a frame of the edit shows: an earlier one if it is held."""
@@ -114,19 +123,23 @@ class SceneFrames:
     def link(self, position: int, other: int) -> Link:
         """Follow the source from one frame to another."""
         # Each pair's flow is estimated in one direction: towards a reference frame if it has one, otherwise forwards.
-        references, first, second = self._references, self.shown(position), self.shown(other)
+        references = self._references
+        first = self.shown(position)
+        second = self.shown(other)
         if first == second:
             flow = np.zeros((*self.guide(position).shape[:2], 2), np.float32)
         elif (first in references, first) < (second in references, second):
             flow = self._flow(first, second)
         else:
             flow = inverted(self._flow(second, first))
-        change, visible = self.guide(position) - warp(self.guide(other), flow), inside(flow)
+        change = self.guide(position) - warp(self.guide(other), flow)
+        visible = inside(flow)
         squares = energy(change)
         if self.has_source:
             same_colour = below(fast_blur(energy(fast_blur(change, 1.5)), 1), NEW_COLOUR)
         else:  # the guide has only edges, so a new object is found by its outline or by a very different colour
-            own, warped = self.edit(position), warp(self.edit(other), flow)
+            own = self.edit(position)
+            warped = warp(self.edit(other), flow)
             colours = own - scaled(warped, gain_between(warped, own, visible))
             visible *= below(fast_blur(energy(colours), 1.5), NEW_OBJECT)
             same_colour = below(fast_blur(squares, 3), NEW_COLOUR)
@@ -181,7 +194,8 @@ class SceneFrames:
 
     def _estimate_flow(self, position: int, other: int) -> np.ndarray:
         """Estimate the source's flow. That of a nearer pair is the first guess, since the motion may be large."""
-        is_long_range, guess = position in self._references and other in self._references, None
+        is_long_range = position in self._references and other in self._references
+        guess = None
         if is_long_range and (stop := _next_between(self._references, position, other)) is not None:
             guess = chained(self._flow(position, stop), self._flow(stop, other))
         elif (stop := _next_between(self._drawings, position, other)) is not None:
@@ -194,7 +208,8 @@ class SceneFrames:
 
         Nothing wobbles there, and the noise of an estimated wobble would bend straight lines.
         """
-        edit, source = structure(self.edit(position)), structure(self.guide(position))
+        edit = structure(self.edit(position))
+        source = structure(self.guide(position))
         both, first, second = cv2.split(fast_blur(cv2.merge([edit * source, edit * edit, source * source]), 4))
         return 1 - below(1 - both * both / (first * second + 1), SAME_EDGES)
 
@@ -205,7 +220,8 @@ class SceneFrames:
         """
         if not self.has_source:
             return self.guide(position)
-        edit, source = self.edit(position), self.guide(position)
+        edit = self.edit(position)
+        source = self.guide(position)
         colours = np.ascontiguousarray(edit[..., :3])
         added = colours - scaled(source, gain_between(source, colours))
         return luma(edit) / 2 + ADDED_GAIN * np.sqrt(energy(added - fast_blur(added, LIGHT_SIGMA_PX)))
@@ -214,7 +230,8 @@ class SceneFrames:
         flow = source_flow = estimate_flow(self.additions(position), self.additions(following), COARSE_FLOW)
         if self.has_source:
             source_flow = estimate_flow(self.guide(position), self.guide(following), COARSE_FLOW)
-        own, other = self.edit(position), self.edit(following)
+        own = self.edit(position)
+        other = self.edit(following)
         other = warp(luma(scaled(other, gain_between(other, own))), flow, sharp=True)
         size = halved(size_of(own))
         return EditStep(resized(flow - source_flow, size), resized(detail_difference(own, other), size))

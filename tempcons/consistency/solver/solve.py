@@ -66,8 +66,12 @@ class SceneSolver:
     def __init__(
         self, videos: Videos, survey: SceneSurvey, strength: float, light: np.ndarray, reach: int, threads: int
     ) -> None:
-        self.videos, self.survey, self.strength, self.light = videos, survey, strength, light
-        self.threads, window = threads, INTERVAL * (reach + 2 * threads + 3)
+        self.videos = videos
+        self.survey = survey
+        self.strength = strength
+        self.light = light
+        self.threads = threads
+        window = INTERVAL * (reach + 2 * threads + 3)
         self.scene = SceneFrames(videos, survey, _box_around(survey.changed), light, window, threads)
         self.appearance = Appearance(self.scene) if self.scene.has_source and not survey.is_map else None
         self.references = References(self.scene, self.appearance, reach, threads)
@@ -79,14 +83,16 @@ class SceneSolver:
 
     def _frames(self, start: int) -> Iterator[np.ndarray]:
         """Like :meth:`frames`, but a missed or broken frame can't be filled from a frame before ``start``."""
-        previous, faulty = dict[int, np.ndarray](), dict[int, np.ndarray]()
+        previous = dict[int, np.ndarray]()
+        faulty = dict[int, np.ndarray]()
         for position, frame, part in in_parallel(lambda task: self._render(*task), self._tasks(start), self.threads):
             if part is None:
                 faulty[position] = frame
                 continue
             for other, its_frame in faulty.items():
                 yield self._pasted(other, its_frame, filled_frame(self.scene, other, previous | {position: part}))
-            previous, faulty = {position: part}, {}
+            previous = {position: part}
+            faulty = {}
             yield frame
         for other, its_frame in faulty.items():
             yield self._pasted(other, its_frame, filled_frame(self.scene, other, previous))
@@ -95,7 +101,8 @@ class SceneSolver:
         """Yield each position with its edit and the reference frames around it. The edit is read in order."""
         places = self.survey.references
         references = self.references.starting_at(max(bisect_right(places, start) - 1, 0))
-        read, layers = dict[int, np.ndarray](), dict[int, LargeReference]()
+        read = dict[int, np.ndarray]()
+        layers = dict[int, LargeReference]()
         for position in range(start, self.survey.scene.stop):
             around = places[max(bisect_right(places, position) - 1, 0) : bisect_left(places, position) + 1]
             needed = range(min(around[0], position), max(around[-1], position) + 1)

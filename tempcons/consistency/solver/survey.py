@@ -55,7 +55,11 @@ class SceneSurvey:
 def survey_scene(videos: Videos, scene: range) -> SceneSurvey:
     """Read the small frames of a scene once, and survey them."""
     sources = videos.small_source
-    thumbnails, sharpness, likeness, changes, held = [], [], [], [], dict[int, int]()
+    thumbnails = []
+    sharpness = []
+    likeness = []
+    changes = []
+    held = dict[int, int]()
     changed = np.full(size_of(videos.small_edit[scene.start]), sources is None or videos.is_enlarged)
     structures = deque[list[np.ndarray]](maxlen=2)
     for position in scene:
@@ -126,7 +130,8 @@ def _is_held(before: list[np.ndarray], after: list[np.ndarray]) -> bool:
 
 def _missed(changes: np.ndarray) -> np.ndarray:
     """Mark the short runs of unchanged frames between fully edited ones, given each frame's largest change (T,)."""
-    missed, start = np.zeros(len(changes), bool), 0
+    missed = np.zeros(len(changes), bool)
+    start = 0
     for is_unchanged, run in groupby(changes < NOISE):
         stop = start + len(list(run))
         sides = changes[[index for index in (start - 1, stop) if 0 <= index < len(changes)]]

@@ -69,7 +69,8 @@ def _fit_lines(times: np.ndarray, values: np.ndarray, weights: np.ndarray) -> tu
     slope = (weights * (times - mean_time) * values).sum(0) / spread
     # Second differences ignore a trend, and have six times the variance of the noise.
     in_all = weights[:-2] * weights[1:-1] * weights[2:]
-    squares, weight = (in_all * np.diff(values, 2, axis=0) ** 2).mean(0) / 6, in_all.mean(0)
+    squares = (in_all * np.diff(values, 2, axis=0) ** 2).mean(0) / 6
+    weight = in_all.mean(0)
     variance = fast_blur(squares, 1) / (fast_blur(weight, 1) + TINY) + TINY
     steepest = 2 * np.median(np.abs(np.diff(values, axis=0)), 0)
     slope = slope.clip(-steepest, steepest)  # a single jump is no trend

@@ -29,7 +29,8 @@ class LazyFrames:
     """Frames that a function computes from their position. The most recent ``keep`` of them are remembered."""
 
     def __init__(self, count: int, compute: Callable[[int], np.ndarray], keep: int = 1) -> None:
-        self.count, self.compute = count, lru_cache(keep)(compute)
+        self.count = count
+        self.compute = lru_cache(keep)(compute)
 
     def __len__(self) -> int:
         return self.count

@@ -61,12 +61,15 @@ class GlobalDirection(FileEditor, TextEditor):
         from tempcons.networks.weights.load import load_clip, load_tensor
 
         path, files = self.find_weights()
-        relevance, clip = load_tensor(path), load_clip(registry.require_file(STYLE_CLIP))
-        text, std = clip.text(self.target) - clip.text(self.source), style_std(family.generator)
+        relevance = load_tensor(path)
+        clip = load_clip(registry.require_file(STYLE_CLIP))
+        text = clip.text(self.target) - clip.text(self.source)
+        std = style_std(family.generator)
         if relevance.shape != (len(std), len(text)):
             finding = f"{path} has shape {tuple(relevance.shape)}"
             raise WeightsError("edit", finding, f"give an array of shape {(len(std), len(text))}")
-        direction, files = global_direction(relevance, text, self.threshold, std), [*files, registry.record(STYLE_CLIP)]
+        direction = global_direction(relevance, text, self.threshold, std)
+        files = [*files, registry.record(STYLE_CLIP)]
         return Edit(lambda codes, generator: (codes, shift_styles(generator, direction, strength)), files)
 
 
@@ -118,7 +121,8 @@ class ExampleStyle(Style):
         targets = None if folder is None else folder / TARGETS_FILE
         learned = learn_style(Path(self.examples).expanduser(), self.steps, context, target_preview=targets)
         steps = math.ceil(CLIP_STEP_FRACTION * self.steps) if self.clip_steps is None else self.clip_steps
-        file, faces = _deliver(learned, folder, is_final=not steps), count_people(self.steps)
+        file = _deliver(learned, folder, is_final=not steps)
+        faces = count_people(self.steps)
         return LearnedStyle(file=file, examples=self.examples, steps=steps, faces=faces)
 
 

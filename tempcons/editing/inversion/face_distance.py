@@ -28,7 +28,8 @@ def face_weight(images: Tensor, background: float) -> Tensor:
 
 def face_distance(images: Tensor, real: Tensor, lpips: FeatureDistance) -> Tensor:
     """Sum LPIPS of aligned faces (B, 3, S, S) in [-1, 1], LPIPS of their INNER region, and a weighted L1 error."""
-    weight, inner = face_weight(real, BACKGROUND_WEIGHT), (..., *rectangle(INNER, real.shape[-1]))
+    weight = face_weight(real, BACKGROUND_WEIGHT)
+    inner = (..., *rectangle(INNER, real.shape[-1]))
     face_loss = lpips(torch.lerp(real, images, weight), real).mean()
     inner_loss = _upscaled_lpips(images[inner], real[inner], lpips)
     error = ((images - real).abs() * weight).mean() / weight.mean()
@@ -38,7 +39,8 @@ def face_distance(images: Tensor, real: Tensor, lpips: FeatureDistance) -> Tenso
 def expression_distance(inner: Tensor, real: Tensor, lpips: FeatureDistance) -> Tensor:
     """Sum LPIPS and a weighted L1 error between ``inner``, a rendered INNER region, and faces (B, 3, S, S)."""
     size = real.shape[-1]
-    weight, window = real.new_ones(size, size), (..., *rectangle(INNER, size))
+    weight = real.new_ones(size, size)
+    window = (..., *rectangle(INNER, size))
     for region in (LIDS, LIPS):
         weight[rectangle(region, size)] = LIDS_AND_LIPS_WEIGHT
     error = ((inner - real[window]).abs() * weight[window]).mean() / weight[window].mean()

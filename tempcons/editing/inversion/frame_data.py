@@ -16,7 +16,9 @@ class FrameDataset(Dataset):
     """Pairs of a per-frame value, such as the code, and the frame; the clip is repeated ``repeats`` times."""
 
     def __init__(self, values: Tensor, frames: Frames, repeats: int) -> None:
-        self.values, self.frames, self.repeats = values, frames, repeats
+        self.values = values
+        self.frames = frames
+        self.repeats = repeats
 
     def __len__(self) -> int:
         return len(self.frames) * self.repeats

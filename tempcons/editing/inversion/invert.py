@@ -47,7 +47,8 @@ def cached_codes(aligned: Aligned, encode: Encode, key: Any, context: Context) -
     def make(folder: Path) -> None:
         family.to_device()
         torch.manual_seed(context.seed)  # earlier stages may have been cached, which leaves another random state
-        codes, shape = encode(aligned.frames), (len(aligned.frames), *family.mean_code.shape)
+        codes = encode(aligned.frames)
+        shape = (len(aligned.frames), *family.mean_code.shape)
         if codes.shape != shape:
             finding = f"the inversion gave codes of shape {tuple(codes.shape)}"
             raise ConfigError("invert", finding, f"the generator needs {shape}; choose another inversion")
@@ -60,7 +61,8 @@ def joint_codes(
     aligned: Aligned, encode: Encode, key: Any, config: JointConfig, context: Context, draft: bool
 ) -> Latents:
     """Optimise all codes jointly, starting from those of ``encode``. A ``draft`` stops early in the coarse pass."""
-    family, depends = context.family, _depends(aligned, [key, asdict(config)], context)
+    family = context.family
+    depends = _depends(aligned, [key, asdict(config)], context)
 
     def run(stage: Pass, start: Encode | Path) -> Path:
         def make(folder: Path) -> None:
@@ -153,7 +155,9 @@ def encode(frames: Frames, family: Family) -> Tensor:
 
 def tune(latents: Latents, frames: Frames, config: PivotalConfig, context: Context, folder: Path) -> ImageGenerator:
     """Return a copy of the pivots' generator that is tuned to render the frames from them."""
-    family, seed, steps = context.family, context.seed, steps_for(len(frames), config.steps, growth=1)
+    family = context.family
+    seed = context.seed
+    steps = steps_for(len(frames), config.steps, growth=1)
     networks = (latents.generator, family.sample_codes, family.alpha_interp, family.perceptual)
     module = PivotalTuning(*networks, config, steps, seed)
     loader = frame_loader(latents.codes, frames, config.batch, seed)

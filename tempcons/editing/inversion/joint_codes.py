@@ -79,8 +79,10 @@ def project_clip(
     Raises:
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
-    family, scores = context.family, motion_scores(frames, config.components)
-    selected, is_coarse = farthest_point_sample(scores, MAX_FIT_FRAMES), stage != "codes"
+    family = context.family
+    scores = motion_scores(frames, config.components)
+    selected = farthest_point_sample(scores, MAX_FIT_FRAMES)
+    is_coarse = stage != "codes"
     scores = scores - scores[selected].mean(0)
     scores /= scores[selected].square().sum(1).mean().sqrt().clamp_min(1e-2)
     fine_ratio = max(1.0, motion_rank(scores[selected]) / CALM_MOTION_RANK)
@@ -91,7 +93,8 @@ def project_clip(
     else:  # without a coarse pass, the fine pass takes over its steps
         step_ratio = fine_ratio + config.rough_ratio
     generator = family.stylegan("inversion=joint")
-    steps, typical = steps_for(len(selected), step_ratio * config.steps), typical_codes(generator)
+    steps = steps_for(len(selected), step_ratio * config.steps)
+    typical = typical_codes(generator)
     glasses, constraint = glasses_prior(frames, family.encoder)
     renderer = (is_coarse and family.thumbnails(generator)) or generator
     module = JointCodes(renderer, family.perceptual, typical, constraint, scores[selected], config, steps)
@@ -149,12 +152,16 @@ class JointCodes(PartialCheckpointModule):
         steps: int,
     ) -> None:
         super().__init__()
-        self.generator, self.lpips, self.to_codes = generator, lpips, nn.Sequential(typical, constraint)
-        self.config, self.steps = config, steps
+        self.generator = generator
+        self.lpips = lpips
+        self.to_codes = nn.Sequential(typical, constraint)
+        self.config = config
+        self.steps = steps
         self.shared = nn.Parameter(torch.zeros(generator.n_latent, len(typical.mean)))
         self.directions = nn.Parameter(torch.zeros(scores.shape[1], *self.shared[: config.moving_rows].shape))
         self.batch = COARSE_BATCH if isinstance(generator, Thumbnails) else BATCH
-        self.lr_factor, self.rise = 1.0, WARM_UP
+        self.lr_factor = 1.0
+        self.rise = WARM_UP
         self.motion_rank = motion_rank(scores)
         self.preconditioner = Preconditioner(typical, generator.n_latent, GRADIENT_HISTORY)
 
@@ -169,7 +176,8 @@ class JointCodes(PartialCheckpointModule):
     def continue_from(self, path: Path) -> None:
         """Load the parameters and gradient history of a coarse pass, and lower the learning rate."""
         self.load_state_dict(load_state(path)[0], strict=False)
-        self.lr_factor, self.rise = FINE_LR_FACTOR, FINE_WARM_UP
+        self.lr_factor = FINE_LR_FACTOR
+        self.rise = FINE_WARM_UP
 
     def motion(self, scores: Tensor) -> Tensor:
         """Return the offsets sum_k s_tk d_k (B, L, D) for motion scores (B, K)."""
@@ -178,7 +186,8 @@ class JointCodes(PartialCheckpointModule):
 
     def training_step(self, batch: tuple[Tensor, Tensor], batch_idx: int) -> Tensor:
         """Return the reconstruction loss plus a penalty for atypical codes."""
-        scores, frames = batch[0], downscale(batch[1], self.generator.size)
+        scores = batch[0]
+        frames = downscale(batch[1], self.generator.size)
         shared = scale_gradient(self.shared[None], scores.new_tensor([1.0] + [INNER_WEIGHT] * (len(scores) - 1)))
         # As in normalised least mean squares: a rare frame has large scores, and its step would overshoot.
         motion = scale_gradient(self.motion(scores), 2 / (1 + scores.square().sum(1)))

@@ -77,7 +77,8 @@ def fit_noise(
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
     _check_sizes(generator, config)
-    device, proxy = context.family.device, context.family.thumbnails(generator)
+    device = context.family.device
+    proxy = context.family.thumbnails(generator)
     lpips = context.family.perceptual
     can_use_proxy = proxy is not None and config.changes and any(size <= FEATURE_SIZE for size in config.sizes)
     # The last row of the codes needs one entry for each motion component.
@@ -143,7 +144,10 @@ class LearnedNoise(PartialCheckpointModule):
         steps: int,
     ) -> None:
         super().__init__()
-        self.generator, self.lpips, self.config, self.steps = generator.requires_grad_(False), lpips, config, steps
+        self.generator = generator.requires_grad_(False)
+        self.lpips = lpips
+        self.config = config
+        self.steps = steps
         self.frozen_size = noises[0].shape[1] // 2
         self.noises = nn.ParameterList(noises).requires_grad_(True)
 

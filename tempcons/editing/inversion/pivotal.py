@@ -47,13 +47,18 @@ class PivotalTuning(PartialCheckpointModule):
         self.original = generator.requires_grad_(False).eval()
         self.generator = copy.deepcopy(generator)
         self.generator.unfreeze()
-        self.sample_codes, self.alpha_interp, self.lpips = sample_codes, alpha_interp, lpips
-        self.config, self.steps, self.seed = config, steps, seed
+        self.sample_codes = sample_codes
+        self.alpha_interp = alpha_interp
+        self.lpips = lpips
+        self.config = config
+        self.steps = steps
+        self.seed = seed
 
     def training_step(self, batch: tuple[Tensor, Tensor], batch_idx: int) -> Tensor:
         """Return the weighted sum of squared error, LPIPS and local regularisation."""
         codes, frames = batch
-        config, images = self.config, self.generator.synthesis(codes)
+        config = self.config
+        images = self.generator.synthesis(codes)
         squared = (images - frames).square().mean()
         loss = config.lambda_l2 * squared
         if config.lambda_lpips:

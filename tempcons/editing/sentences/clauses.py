@@ -14,10 +14,16 @@ from tempcons.editing.sentences.vocabulary import NOUNS, content, words
 
 # "replace" marks what gives way to something else, and "describe" how the person looks now.
 Intent = Literal["add", "remove", "keep", "replace", "describe"]
-ADD, REMOVE, NEGATION, KEEP = words("add"), words("remove", "removed"), words("negation"), words("keep", "kept")
-CONJUNCTIONS, POSSESSIVES, HAIRSTYLES = words("conjunction"), words("possessive"), words("hairstyle")
+ADD = words("add")
+REMOVE = words("remove", "removed")
+NEGATION = words("negation")
+KEEP = words("keep", "kept")
+CONJUNCTIONS = words("conjunction")
+POSSESSIVES = words("possessive")
+HAIRSTYLES = words("hairstyle")
 OPENERS = ADD | NEGATION | words("remove", "keep") | {"want", "need", "take", "replace", "swap", "instead-of"}
-CLOSERS, REPLACE = words("removed", "kept"), words("replace")
+CLOSERS = words("removed", "kept")
+REPLACE = words("replace")
 STATEMENT = re.compile(r"\b((he|she|i|hair|eyes) (\w+ly )?(is|are|am|has|have|looks?|wears)|he's|she's|i'm)\b")
 
 
@@ -34,7 +40,8 @@ def split_clauses(tokens: Sequence[str]) -> list[Clause]:
     """Return the clauses of a text. A verb applies to all of its objects: "remove the glasses and the beard"."""
     clauses: list[Clause] = []
     for clause in _pieces(tokens):
-        previous, terms = clauses[-1] if clauses else None, set(clause.words)
+        previous = clauses[-1] if clauses else None
+        terms = set(clause.words)
         clause.intent = _intent(clause, previous)
         if "shave" in terms and not content(clause.words):
             clause.words.append("beard")
@@ -60,7 +67,8 @@ def _pieces(tokens: Sequence[str]) -> Iterator[Clause]:
     """Cut at conjunctions, and where a verb or a negation begins a new request without one."""
     clause = Clause([])
     for word in tokens:
-        terms, is_full = set(clause.words), bool(content(clause.words))
+        terms = set(clause.words)
+        is_full = bool(content(clause.words))
         links = ("to", "into", "with", "for", "by") if terms & REPLACE - {"change", "turn", "from"} else ("to", "into")
         is_link = is_full and word in links and bool(terms & REPLACE)
         is_closed = is_full and (clause.words[-1] in CLOSERS or clause.words[-1].endswith("%"))
@@ -75,7 +83,8 @@ def _pieces(tokens: Sequence[str]) -> Iterator[Clause]:
 
 
 def _intent(clause: Clause, previous: Clause | None) -> Intent:
-    terms, first = set(clause.words), clause.words[0]
+    terms = set(clause.words)
+    first = clause.words[0]
     negations = [index for index, word in enumerate(clause.words) if word in NEGATION]
     if terms & KEEP and not (terms & {"leave", "leaving"} and "a" in terms):  # "shave, but leave a goatee"
         return "remove" if negations or terms & REMOVE else "keep"
@@ -108,7 +117,9 @@ def _is_adjectives(clause: Clause, least: int = 1) -> bool:
 def _complete(clauses: Sequence[Clause]) -> None:
     """Complete clauses from their neighbours: "long, blond hair", "change the hair to red", "green hair and eyes"."""
     for index, clause in enumerate(clauses):
-        before, after, terms = clauses[:index][::-1], clauses[index + 1 :], content(clause.words)
+        before = clauses[:index][::-1]
+        after = clauses[index + 1 :]
+        terms = content(clause.words)
         if len(terms) == 1 and terms[0] in known.DYED.keys() - known.THINGS and clause.intent == "add":
             joined = [other for other in after[:1] if other.conjunction == "and"]
             joined = joined or (list(before[:1]) if clause.conjunction == "and" else [])

@@ -52,7 +52,8 @@ def _phrases(words: list[str], places: list[int]) -> list[Mention]:
         for phrase in (entry.phrase, *entry.phrases)
         if not phrase.endswith(" off")  # removal is read from the clause's intent instead
     }
-    mentions, free = [], set(places)
+    mentions = []
+    free = set(places)
     for length in range(LONGEST_PHRASE, 0, -1):
         for start in range(len(places) - length + 1):
             span = [words[index] for index in places[start : start + length]]
@@ -82,7 +83,8 @@ def _dyes(words: list[str], places: list[int], mentions: list[Mention]) -> list[
     is_postfix = starts_with_noun and colours[-1] > nouns[-1]
     owned: dict[int, list[int]] = {index: [] for index in nouns if words[index] == "lipstick"}
     for index in colours:
-        before, after = [i for i in nouns if i < index][-1:], [i for i in nouns if i > index][:1]
+        before = [i for i in nouns if i < index][-1:]
+        after = [i for i in nouns if i > index][:1]
         owner = next(iter(before + after if is_postfix else after + before), index)
         is_dyed = words[owner] == "hair" or (owner == index + 1 and words[owner] in ("beard", "moustache", "mustache"))
         owner = index if words[index] in HAIR_COLOURS and not is_dyed else owner
@@ -91,7 +93,8 @@ def _dyes(words: list[str], places: list[int], mentions: list[Mention]) -> list[
     dyes = []
     for owner, indices in owned.items():
         if owner in taken and taken[owner].entry.group == "beard":
-            entry, (colour, used) = taken[owner].entry, _colour(words, indices, "hair")
+            entry = taken[owner].entry
+            colour, used = _colour(words, indices, "hair")
             if colour:
                 taken[owner].entry = entry._replace(
                     phrase=f"{colour} {entry.phrase}", edit="", filter=f"{entry.filter}:{colour}"

@@ -196,7 +196,8 @@ def _with_strength(request: Request, strength: float) -> Request:
 
 
 def _check_possible(prompt: Request) -> None:
-    terms, target = content(tokenize(prompt.edit)[0]), shlex.quote(f"edit.target={prompt.edit}")
+    terms = content(tokenize(prompt.edit)[0])
+    target = shlex.quote(f"edit.target={prompt.edit}")
     if known.STYLES & set(terms) or ("style" in terms and not known.words("part", "feature", "hairstyle") & set(terms)):
         remedy = (
             "restyle one keyframe in any image editor, and tempcons paint or the page propagates it (docs/paint.md); "

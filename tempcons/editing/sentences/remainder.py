@@ -22,7 +22,8 @@ def split_remainder(clause: Clause, mentions: Sequence[Mention], has_known: bool
     rest = [index for index, word in enumerate(words) if index not in used and content([word])]
     prompt = _beside_mentions(words, rest, mentions) if mentions else _whole_clause(clause, has_known)
     if clause.intent == "replace" and not known.IMPOSSIBLE.keys() & set(words):
-        prompt, rest = [], [index for index in rest if words[index] not in PARTS]
+        prompt = []
+        rest = [index for index in rest if words[index] not in PARTS]
     if any(mention.entry.group == "style" for mention in mentions):
         rest = [index for index in rest if words[index] != "style"]
     rest += [index for index, word in enumerate(words) if mentions and index not in used and known.is_modifier(word)]

@@ -26,7 +26,8 @@ ROLE = re.compile(r"\b(into|to|as|like|(?:make|turn) (?:him|her|me)) an? (?:(\w+
 def tokenize(text: str) -> tuple[list[str], list[str], dict[str, str]]:
     """Return a text's words, with "," for punctuation; its asides; and the correction of each misspelt word."""
     names = {word.lower() for word in re.findall(r"(?<=\w )[A-Z][a-z]+", text)}
-    text, asides = text.lower().replace("\u2019", "'"), []
+    text = text.lower().replace("\u2019", "'")
+    asides = []
     for pattern in TABLE["asides"]:
         while match := re.search(pattern, text):
             asides.append(match[1].strip())

@@ -36,7 +36,10 @@ def _by_word(section: str) -> dict[str, str]:
 ENTRIES = {phrase: VocabularyEntry(phrase, **fields) for phrase, fields in TABLE["entries"].items()}
 IMPOSSIBLE, ROLES, NEAREST = map(_by_word, ("impossible", "roles", "nearest"))
 DEGREES, SIZES = ({word: float(factor) for word, factor in _by_word(name).items()} for name in ("degrees", "sizes"))
-STYLES, PARTS, THINGS, NOISE = frozenset(TABLE["styles"].split()), words("part"), words("thing"), words("noise")
+STYLES = frozenset(TABLE["styles"].split())
+PARTS = words("part")
+THINGS = words("thing")
+NOISE = words("noise")
 MARKERS = words("add", "remove", "removed", "negation", "keep", "kept", "replace") | {"instead-of"}
 INSTRUCTIONS = MARKERS | words("filler")  # these words are dropped from a prompt
 EMPTY = INSTRUCTIONS | words("article", "subject", "conjunction")

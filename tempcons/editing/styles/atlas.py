@@ -22,7 +22,8 @@ from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 
 # The scale of the frontal view, and the position of the head's origin in it, in px.
-EYE_DISTANCE_PX, ORIGIN = 118.0, np.array([(CROP_PX - 1) / 2, 240.0, 0.0])
+EYE_DISTANCE_PX = 118.0
+ORIGIN = np.array([(CROP_PX - 1) / 2, 240.0, 0.0])
 # Detail finer than this blur in px comes from the most typical example, because averaging blurs it.
 DETAIL_SIGMA = 7.0
 SEGMENTATION_PX = 256
@@ -77,7 +78,9 @@ def mean_atlas(
     """
     shape = np.mean([portrait.shape for portrait in portraits], axis=0)
     shape = (shape + shape[load_template().mirror] * [-1, 1, 1]) / 2
-    total, weight, tones = np.zeros((*GRID, 3), np.float32), np.zeros(GRID, np.float32), []
+    total = np.zeros((*GRID, 3), np.float32)
+    weight = np.zeros(GRID, np.float32)
+    tones = []
     for portrait, warp, texture, tone in _frontal_views(portraits, shape):
         masks = portrait.masks
         visible = (masks.face + masks.skin) * (1 if left_out is None else ~left_out(portrait))
@@ -160,7 +163,8 @@ def _frontal_views(
 ) -> Iterator[tuple[AlignedPortrait, HeadWarp, np.ndarray, np.ndarray]]:
     """Yield each portrait, its warp to the frontal view, its texture there, and its skin tone."""
     for portrait in portraits:
-        warp, values = HeadWarp(with_rings(portrait.points), _frontal(shape)), to_log(portrait.image)
+        warp = HeadWarp(with_rings(portrait.points), _frontal(shape))
+        values = to_log(portrait.image)
         tone = skin_tone(values, portrait.points)
         yield portrait, warp, warp(values - tone), tone
 
@@ -168,7 +172,8 @@ def _frontal_views(
 def _typicality(portrait: AlignedPortrait, texture: np.ndarray, mean: Atlas) -> float:
     """Return how close an example's features are to the mean's, with a bonus for a sharp and frontal one."""
     face = mean.skin >= min(0.7, mean.skin.max())
-    example, average = luma(texture), luma(mean.texture)
+    example = luma(texture)
+    average = luma(mean.texture)
     bands = [(blur(image, 1.5) - blur(image, 2 * DETAIL_SIGMA))[face] for image in (example, average)]
     sharpness = (example - blur(example, 1.0))[face].std() / (bands[0].std() + 1e-6)
     distance = (bands[0] - bands[1]).std() / (bands[1].std() + 1e-6)

@@ -89,7 +89,8 @@ class DetailTraining(PeopleTraining):
         rows, columns = (slice(4 * part.start, 4 * part.stop) for part in window)
         full = self.network.render_window(person.code, rows, columns, FULL_SIZE, start=person.features)
         fine = F.avg_pool2d(full, 2)
-        coarse, head = F.avg_pool2d(fine, 2), person.coarse[(..., *window)]
+        coarse = F.avg_pool2d(fine, 2)
+        head = person.coarse[(..., *window)]
         rows, columns = (slice(2 * part.start, 2 * part.stop) for part in window)
         target = person.fine[..., rows, columns]
         top, left = random.integers(2, size=2)  # a random offset keeps the stride of LPIPS from printing a grid
@@ -104,7 +105,8 @@ class DetailTraining(PeopleTraining):
 
     def add_differences(self, differences: dict[str, Tensor]) -> None:
         """Add the style whose detail is learned to the weights."""
-        self.start, state = differences, self.network.state_dict()
+        self.start = differences
+        state = self.network.state_dict()
         for name, difference in differences.items():
             state[name].add_(difference)
 
@@ -119,7 +121,8 @@ class DetailTraining(PeopleTraining):
         coarse = self.network.synthesis_from(features, code).float()
         coarse = (coarse + SHARPENING * (coarse - gaussian_blur2d(coarse, 7, (SHARPENING_SIGMA,) * 2))).clamp(-1, 1)
         fine = torch.from_numpy(with_detail(to_frames(coarse)[0], portrait.pixels)).permute(2, 0, 1)[None] / 127.5 - 1
-        weights, nose = pixel_weights(portrait, HEAD_SIZE), portrait.points[mesh.NOSE_TIP, :2] / CROP_PX
+        weights = pixel_weights(portrait, HEAD_SIZE)
+        nose = portrait.points[mesh.NOSE_TIP, :2] / CROP_PX
         return TrainingPerson(code, features[0], coarse, fine.to(coarse), weights.to(coarse), nose)
 
 
@@ -132,7 +135,8 @@ def with_detail(image: np.ndarray, target: np.ndarray) -> np.ndarray:
         (2S, 2S, 3) float32 from 0 to 255.
     """
     size = len(target)
-    enlarged, target = resized_square(image.astype(np.float32), size), target.astype(np.float32)
+    enlarged = resized_square(image.astype(np.float32), size)
+    target = target.astype(np.float32)
     flow = DISFlow(upscale=1).estimate(*(luma(blur(x, 1.0)).clip(0, 255).astype(np.uint8) for x in (enlarged, target)))
     warped = sample(target, pixel_grid(target.shape) + blur(flow, 3.0), cv2.INTER_LANCZOS4)
     return (warped + blur(enlarged - warped, DETAIL_SIGMA)).clip(0, 255)

@@ -37,7 +37,8 @@ class ExampleFace:
 
     def overlaps(self, other: "ExampleFace") -> bool:
         """Return whether the centre of either face lies in the other's box."""
-        first, second = Detection.around(self.points), Detection.around(other.points)
+        first = Detection.around(self.points)
+        second = Detection.around(other.points)
         return bool(np.linalg.norm(first.centre - second.centre) < max(first.side, second.side) / 2)
 
 

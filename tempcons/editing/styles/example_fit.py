@@ -68,7 +68,8 @@ def mesh_fit(portrait: AlignedPortrait) -> float:
 
     A single confidence says little: among all the attempts of the search, one is often high by chance.
     """
-    scale, fits = load_template().pose_of(portrait.points).scale, []
+    scale = load_template().pose_of(portrait.points).scale
+    fits = []
     for version in portrait.pixels, shaded(portrait.pixels):
         meshes = [find_mesh(RgbBuffer(version), (ALIGNED_LANDMARKS + shift) * CROP_PX).measurement for shift in SHIFTS]
         drift = np.mean([np.linalg.norm((again.points - portrait.points)[:, :2], axis=1) for again in meshes]) / scale
@@ -79,6 +80,7 @@ def mesh_fit(portrait: AlignedPortrait) -> float:
 def sharpness(portrait: AlignedPortrait) -> float:
     """Return the fine contrast of eyes and lips over their coarse contrast. Skin doesn't count: it may be flat."""
     openings = np.any([fill_polygon(portrait.points[contour], GRID) > 0.5 for contour in mesh.OPENINGS], axis=0)
-    features, brightness = grown(openings, FEATURE_PX + 4), luma(portrait.image)
+    features = grown(openings, FEATURE_PX + 4)
+    brightness = luma(portrait.image)
     fine, coarse = ((blur(brightness, sigma) - blur(brightness, 2 * sigma))[features].std() for sigma in (1.5, 4.0))
     return float(fine / (coarse + 1e-6))

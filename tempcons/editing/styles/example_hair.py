@@ -26,7 +26,8 @@ def hair_on_face(portrait: AlignedPortrait) -> np.ndarray:
 
     The parser finds the mass of the hair, and its colours find the strands that are connected to it.
     """
-    masks, face = portrait.masks, silhouette(portrait.points, GRID) > 0.5
+    masks = portrait.masks
+    face = silhouette(portrait.points, GRID) > 0.5
     parsed = masks.hair > 0.5
     if not (parsed & grown(face, -HAIRLINE_PX)).any():
         return np.zeros(GRID, bool)
@@ -34,10 +35,12 @@ def hair_on_face(portrait: AlignedPortrait) -> np.ndarray:
         [grown(fill_polygon(portrait.points[contour], GRID) > 0.5, FEATURE_PX) for contour in contours]
         for contours in (mesh.BROWS, (mesh.LEFT_EYE, mesh.RIGHT_EYE, mesh.OUTER_LIPS))
     )
-    left, right = portrait.points[mesh.BROWS[0], 0].max(), portrait.points[mesh.BROWS[1], 0].min()
+    left = portrait.points[mesh.BROWS[0], 0].max()
+    right = portrait.points[mesh.BROWS[1], 0].min()
     for brow in brows:  # the tip of a fringe often hangs between the brows
         brow[:, round(left) : round(right)] = False
-    features, near = np.any(brows + others, axis=0), grown(parsed, STRAND_PX) & grown(face, FEATURE_PX)
+    features = np.any(brows + others, axis=0)
+    near = grown(parsed, STRAND_PX) & grown(face, FEATURE_PX)
     strands = _has_colour_of(portrait.pixels, parsed & near, face & (masks.face > 0.5) & ~features) & ~features
     hair = connected_to((parsed | strands) & near, parsed)
     # Strands that cross a brow can't be told from it, so the hair just above it decides.

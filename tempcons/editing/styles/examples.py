@@ -26,7 +26,8 @@ log = logging.getLogger(__name__)
 MAX_SIDE = 2048  # a picture with a longer side in px is scaled down first
 MIN_RELATIVE_SIZE = 0.5  # a face that is smaller than this fraction of a picture's largest is a bystander's
 NAMED_IN_ERROR = 5  # an error names at most this many examples
-UNREADABLE, NO_FACE = Fault("can't be read", "use pictures such as PNG or JPEG"), Fault("shows no face", HUMAN)
+UNREADABLE = Fault("can't be read", "use pictures such as PNG or JPEG")
+NO_FACE = Fault("shows no face", HUMAN)
 BYSTANDER = Fault("is much smaller than the picture's largest face", "to use it, crop it into a picture of its own")
 
 

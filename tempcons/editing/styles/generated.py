@@ -92,7 +92,8 @@ class NoisyGenerator(nn.Module):
         network = self.network
         if not has_two_outputs(network):
             return resized_square(to_frames(network.synthesis(code).clamp(-1, 1))[0], CROP_PX)
-        features, images = network.features(code, BEFORE_HEAD), []
+        features = network.features(code, BEFORE_HEAD)
+        images = []
         for network.size in CROP_PX, HEAD_SIZE:
             images.append(resized_square(to_frames(network.synthesis_from(features, code).clamp(-1, 1))[0], CROP_PX))
         fine, coarse = np.array(images, np.float32)
@@ -101,7 +102,8 @@ class NoisyGenerator(nn.Module):
 
 def generate_people(count: int, context: Context) -> GeneratedPeople:
     """Generate people. The result is cached, and all styles share it."""
-    family, directions = context.family, load_asset("directions")
+    family = context.family
+    directions = load_asset("directions")
 
     @torch.no_grad()
     def make(folder: Path) -> None:

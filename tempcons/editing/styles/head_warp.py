@@ -17,7 +17,8 @@ SMOOTHING_PX = 1.5  # the blur of the warp, which hides the edges of the triangl
 def with_rings(points: np.ndarray) -> np.ndarray:
     """Extend a mesh (468, 3) by the template's two rings, which here turn with the head."""
     template = load_template()
-    pose, outline = template.pose_of(points), template.shape[mesh.OUTLINE, :2]
+    pose = template.pose_of(points)
+    outline = template.shape[mesh.OUTLINE, :2]
     outwards = outline - outline.mean(0)
     outwards /= np.linalg.norm(outwards, axis=1, keepdims=True)
     step = pose.scale * np.column_stack([outwards, np.full(len(outwards), RING_SLOPE)]) @ pose.rotation.T

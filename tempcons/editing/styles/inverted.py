@@ -51,7 +51,8 @@ def choose_frames(clip: InvertedClip) -> list[InvertedFrame]:
     """Return the most diverse frames with open eyes, and frames from across the blinks."""
     codes, is_closed = clip.latents.codes, clip.is_closed
     noises = require_stylegan(clip.latents.generator, "a style").const_noises()
-    opened, closed = np.flatnonzero(~is_closed), np.flatnonzero(is_closed)
+    opened = np.flatnonzero(~is_closed)
+    closed = np.flatnonzero(is_closed)
     chosen = opened[farthest_point_sample(codes[opened].flatten(1), OPEN_FRAMES)].tolist() if len(opened) else []
     chosen += closed[evenly_spaced(len(closed), CLOSED_FRAMES)].tolist() if len(closed) else []
     return [InvertedFrame(codes[[index]], noises, bool(is_closed[index])) for index in sorted(chosen)]
@@ -59,7 +60,8 @@ def choose_frames(clip: InvertedClip) -> list[InvertedFrame]:
 
 def render_inverted(clips: Sequence[InvertedClip], context: Context) -> InvertedPeople:
     """Render the chosen frames of clips with the family's generator. The result is cached."""
-    family, frames = context.family, [frame for clip in clips for frame in choose_frames(clip)]
+    family = context.family
+    frames = [frame for clip in clips for frame in choose_frames(clip)]
 
     @torch.no_grad()
     def make(folder: Path) -> None:

@@ -72,7 +72,9 @@ def learn_style(
         InputError: no example is usable.
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
-    family, trainer, generator = context.family, context.trainer.alone(), context.family.stylegan("a style")
+    family = context.family
+    trainer = context.trainer.alone()
+    generator = context.family.stylegan("a style")
     examples = align_examples(source, context.cache) if isinstance(source, Path) else source
     people = generate_people(max(faces, MIN_PEOPLE) if faces else count_people(steps), context)
     targets, frame_filter = make_targets(examples, people, context.cache)
@@ -166,7 +168,8 @@ def _with_image(portrait: AlignedPortrait, image: np.ndarray) -> AlignedPortrait
 
 def _save_preview(path: Path, examples: PortraitFolder, people: GeneratedPeople, generator: NoisyGenerator) -> None:
     """Write a sheet with three rows: aligned examples, generated people, and the same as the style renders them."""
-    numbers, styled = range(min(len(people), PREVIEW_COLUMNS)), []
+    numbers = range(min(len(people), PREVIEW_COLUMNS))
+    styled = []
     for number in numbers:
         generator.select(number)
         styled.append(generator.render(people.codes[[number]]))

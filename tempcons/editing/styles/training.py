@@ -60,8 +60,13 @@ class PeopleTraining(PartialCheckpointModule):
         inverted: InvertedPeople | None = None,
     ) -> None:
         super().__init__()
-        self.generator, self.lpips = NoisyGenerator(generator), lpips
-        self.codes, self.targets, self.inverted, self.steps, self.seed = codes, targets, inverted, steps, seed
+        self.generator = NoisyGenerator(generator)
+        self.lpips = lpips
+        self.codes = codes
+        self.targets = targets
+        self.inverted = inverted
+        self.steps = steps
+        self.seed = seed
         weights = self.trained_weights()
         self.base = {name: weight.clone() for name, weight in weights.items()}
         self.weights = nn.ParameterList(weights.values()).requires_grad_(True)
@@ -119,7 +124,8 @@ class StyleTraining(PeopleTraining):
         }
 
     def training_step(self, batch: Any, batch_idx: int) -> Tensor:
-        random, (code, portrait) = np.random.default_rng([self.seed, self.global_step]), self.select(self.global_step)
+        random = np.random.default_rng([self.seed, self.global_step])
+        code, portrait = self.select(self.global_step)
         centre = random.normal(portrait.points[mesh.NOSE_TIP, :2] / CROP_PX - [0, 0.04], WINDOW_SPREAD)
         image, target, weight = self.render_pair(code, portrait, centre)
         loss = LAMBDA_L1 * (weight * (image - target).abs()).mean()
@@ -170,9 +176,11 @@ def window_around(centre: np.ndarray, extent: tuple[float, float], size: int) ->
 def pixel_weights(portrait: AlignedPortrait, size: int) -> Tensor:
     """Return weights (size, size) that favour eyes and lips, and whatever the style adds next to the face."""
     added = 0 if portrait.added is None else torch.from_numpy(resized_square(portrait.added, size)[..., 0])
-    weights, axis = torch.ones(size, size) + FEATURE_WEIGHT * added, torch.arange(size) / size
+    weights = torch.ones(size, size) + FEATURE_WEIGHT * added
+    axis = torch.arange(size) / size
     for contour in FEATURES:
         x, y = portrait.points[contour, :2].mean(0) / CROP_PX
-        down, across = (-(((axis - y) / 0.04) ** 2)).exp(), (-(((axis - x) / 0.07) ** 2)).exp()
+        down = (-(((axis - y) / 0.04) ** 2)).exp()
+        across = (-(((axis - x) / 0.07) ** 2)).exp()
         weights += FEATURE_WEIGHT * torch.outer(down, across)
     return weights

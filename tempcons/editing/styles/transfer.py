@@ -38,15 +38,20 @@ def transfer_style(person: AlignedPortrait, style: Atlas, photo: Atlas, is_blink
         style: the atlas of the examples.
         photo: the mean of such photos.
     """
-    before, after = with_rings(person.points), with_rings(restyle_mesh(person, style, photo))
+    before = with_rings(person.points)
+    after = with_rings(restyle_mesh(person, style, photo))
     outer_ring = slice(-len(mesh.OUTLINE), None)
     before[outer_ring] = after[outer_ring]
-    reshape, from_style = HeadWarp(before, after), HeadWarp(style.points, after)
-    source, masks = reshape(to_log(person.image)), person.masks
+    reshape = HeadWarp(before, after)
+    from_style = HeadWarp(style.points, after)
+    source = reshape(to_log(person.image))
+    masks = person.masks
     mean_photo = HeadWarp(photo.points, after)(photo.texture)
-    eyes, mouth = _openings(after, EYES), _openings(after, [mesh.INNER_LIPS])
+    eyes = _openings(after, EYES)
+    mouth = _openings(after, [mesh.INNER_LIPS])
     _follow_gaze(from_style, source, after)
-    texture, tone = from_style(style.texture), skin_tone(source, after)
+    texture = from_style(style.texture)
+    tone = skin_tone(source, after)
 
     face = silhouette(after[: mesh.POINTS], GRID)
     skin = ramp(reshape(masks.face + masks.skin + masks.glasses), (0.3, 0.7))
@@ -113,7 +118,9 @@ def _protrusions(style: Atlas) -> np.ndarray:
 
 def _follow_gaze(warp: HeadWarp, source: np.ndarray, points: np.ndarray) -> None:
     """Shift the middle of each eye in a warp as far as the person's irises, the darkest parts, are off centre."""
-    x, brightness, shifts = pixel_grid(GRID)[..., 0], luma(source), []
+    x = pixel_grid(GRID)[..., 0]
+    brightness = luma(source)
+    shifts = []
     for eye in EYES:
         inside = cv2.erode(fill_polygon(points[eye], GRID), disc(3)) > 0.5
         if inside.any():

@@ -36,7 +36,8 @@ def find_covering(crop: np.ndarray, points: np.ndarray) -> np.ndarray | None:
         return np.log(pixels + black) @ (WEIGHTS * OPPONENT).T
 
     samples = log_colours(crop[y, x])
-    cloth, skins = np.median(samples[COVERED], axis=0), np.median(samples[SKIN], axis=1)
+    cloth = np.median(samples[COVERED], axis=0)
+    skins = np.median(samples[SKIN], axis=1)
     # Compare with the most similar patch of skin, because hair, a shadow or sunglasses may hide the others.
     difference = np.linalg.norm(skins - cloth, axis=1).min()
     spread = np.percentile(np.linalg.norm(samples[COVERED] - cloth, axis=1), 90)
@@ -44,7 +45,8 @@ def find_covering(crop: np.ndarray, points: np.ndarray) -> np.ndarray | None:
         return None
     colours = log_colours(crop)
     is_cloth = np.linalg.norm(colours - cloth, axis=2) < np.linalg.norm(colours[:, :, None] - skins, axis=3).min(2)
-    ringed, down = append_rings(points), (points[mesh.CHIN] - points[mesh.FOREHEAD])[:2]
+    ringed = append_rings(points)
+    down = (points[mesh.CHIN] - points[mesh.FOREHEAD])[:2]
     is_below_eyes = ringed[:, :2] @ down > (points[SKIN[2:], :2] @ down).max()
     is_cloth &= silhouette(ringed[is_below_eyes], crop.shape[:2]) > 0.5
     labels = cv2.connectedComponents(cv2.morphologyEx(is_cloth.view(np.uint8), cv2.MORPH_CLOSE, DISC))[1]

@@ -55,7 +55,8 @@ class HairCrop:
     @classmethod
     def from_wide_crop(cls, head: Head, wide: WideCrop) -> HairCrop:
         """Find a head's own hair in its parsed surroundings."""
-        masks, to_crop = wide.masks, source_to_crop(wide.quad, MASK_PX)
+        masks = wide.masks
+        to_crop = source_to_crop(wide.quad, MASK_PX)
         # The head crop's masks are finer and averaged over time, but only the wide crop shows long hair whole.
         to_wide = to_crop @ np.vstack([crop_to_source(head.quad, MASK_PX), [0, 0, 1]])
         head_masks = cv2.merge([*head.masks[:3], _interior()])

@@ -63,7 +63,8 @@ class HandTracker:
 
 def hand_mask(points: np.ndarray, size: int, finger_px: float) -> np.ndarray:
     """Rasterise palm, forearm and fingers of width ``finger_px`` from landmarks (21, 2), as a 0/1 uint8 mask."""
-    mask, width = np.zeros((size, size), np.uint8), max(1, round(finger_px))
+    mask = np.zeros((size, size), np.uint8)
+    width = max(1, round(finger_px))
     across = points[PALM[3]] - points[PALM[-1]]
     wrist = points[WRIST] + np.outer([-0.3, 0.3], across)
     arm = np.concatenate([wrist, wrist + FOREARM_LENGTH * (points[WRIST] - points[MIDDLE_KNUCKLE])])
@@ -96,7 +97,8 @@ def _hand_window(points: np.ndarray, up: np.ndarray, scale: float, shift: float)
     """
     up = up / max(float(np.linalg.norm(up)), 1e-9)
     axes = np.stack([rot90(up), -up])
-    low, high = (points @ axes.T).min(0), (points @ axes.T).max(0)
+    low = (points @ axes.T).min(0)
+    high = (points @ axes.T).max(0)
     side = scale * max(float((high - low).max()), 1.0)
     corner = (low + high - side) / 2 - [0, shift * (high - low)[1]]
     return np.column_stack([side / HAND_PX * axes.T, corner @ axes])
@@ -122,7 +124,8 @@ def _detect_palms(image: np.ndarray) -> list[tuple[np.ndarray, np.ndarray]]:
     for anchor in candidates[np.argsort(-logits[candidates, 0])]:
         pairs = offsets[anchor].reshape(-1, 2).astype(np.float64) * side / PALM_PX
         centre, wrist, knuckle = pairs[[0, 2, 4]] + _anchors()[anchor] * side / PALM_PX + corner
-        up, half = knuckle - wrist, pairs[1].max() / 2
+        up = knuckle - wrist
+        half = pairs[1].max() / 2
         if len(palms) < MAX_HANDS and all(np.linalg.norm(centre - other) > half for other, _ in palms):
             along = half * up / max(float(np.linalg.norm(up)), 1e-9)
             palms.append((centre, _hand_window(np.stack([centre - along, centre + along]), up, *PALM_WINDOW)))

@@ -37,8 +37,11 @@ class MaskTracker:
     """
 
     def __init__(self) -> None:
-        self._hands, self.is_occluded = hands.HandTracker(), False
-        self.now, self._last_parse, self._last_search = Snapshot(0), Snapshot(), Snapshot()
+        self._hands = hands.HandTracker()
+        self.is_occluded = False
+        self.now = Snapshot(0)
+        self._last_parse = Snapshot()
+        self._last_search = Snapshot()
 
     def __call__(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         self.now = Snapshot(self.now.frame + 1, log_colours(crop))
@@ -56,7 +59,8 @@ class MaskTracker:
         """Return whether a snapshot is older than ``frames``, or a fraction of the outline has moved since."""
         if self.now.frame - earlier.frame > frames:
             return True
-        low, high = cv2.erode(earlier.colours, SQUARE), cv2.dilate(earlier.colours, SQUARE)
+        low = cv2.erode(earlier.colours, SQUARE)
+        high = cv2.dilate(earlier.colours, SQUARE)
         is_moved = np.maximum(self.now.colours - high, low - self.now.colours)[self._band].max(1) > MOTION_THRESHOLD
         return bool(is_moved.sum() >= motion * len(is_moved))
 
@@ -65,7 +69,8 @@ class MaskTracker:
         may_search = not self._hands.hands or self.now.frame - self._last_search.frame >= SECOND_HAND_FRAMES
         if search := may_search and self.is_stale(self._last_search, SEARCH_FRAMES):
             self._last_search = self.now
-        points, masks = detection.measurement.points, np.zeros((2, MASK_PX, MASK_PX), np.uint8)
+        points = detection.measurement.points
+        masks = np.zeros((2, MASK_PX, MASK_PX), np.uint8)
         radius = HAND_RADIUS * load_template().pose_of(points).scale
         for hand in self._hands(detection.image, points[:, :2].mean(0), radius, search):
             hand = transform(source_to_crop(quad, MASK_PX), hand)

@@ -33,18 +33,25 @@ class OpenParser(MaskTracker):
 
     def __init__(self) -> None:
         super().__init__()
-        self._skin, self._last_segmentation, self._view = SkinModel(), Snapshot(), np.zeros(3)
+        self._skin = SkinModel()
+        self._last_segmentation = Snapshot()
+        self._view = np.zeros(3)
 
     def parse(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-        template, in_frame = load_template(), detection.measurement.points
-        view, points = template.pose_of(in_frame).view, mesh_in_crop(in_frame, quad, MASK_PX)
+        template = load_template()
+        in_frame = detection.measurement.points
+        view = template.pose_of(in_frame).view
+        points = mesh_in_crop(in_frame, quad, MASK_PX)
         # An object leaves a hole in the person's mask, so the mask is renewed when something moves.
         if self.is_stale(self._last_segmentation, PERSON_FRAMES) or np.linalg.norm(view - self._view) > PERSON_ROTATION:
-            self._last_segmentation, self._view, self._person = self.now, view, _segment_person(detection.image, quad)
+            self._last_segmentation = self.now
+            self._view = view
+            self._person = _segment_person(detection.image, quad)
         # The mesh ends below the hairline; its first ring covers the rest of the forehead.
         forehead = append_rings(points)[mesh.POINTS + np.flatnonzero(template.shape[mesh.OUTLINE, 1] < -0.5)]
         visible = self._person * silhouette(np.concatenate([points, forehead]), (MASK_PX, MASK_PX))
-        face, (core, halo) = (visible > 0.5).view(np.uint8), self.hand_masks(detection, quad)
+        face = (visible > 0.5).view(np.uint8)
+        core, halo = self.hand_masks(detection, quad)
         if (covering := find_covering(crop, points)) is not None:
             core |= covering
         raster = rasterise(append_rings(points), template.triangles, (MASK_PX, MASK_PX))

@@ -13,7 +13,9 @@ from tempcons.networks.lite import LiteNetwork
 from tempcons.networks.weights.arrays import asset_path, load_arrays
 
 WEIGHTS = "parser"
-MEAN, STD = np.array([0.485, 0.456, 0.406]), np.array([0.229, 0.224, 0.225])  # ImageNet's statistics
+# ImageNet's statistics.
+MEAN = np.array([0.485, 0.456, 0.406])
+STD = np.array([0.229, 0.224, 0.225])
 
 
 class WideMasks(NamedTuple):

@@ -141,7 +141,8 @@ class SkinModel:
         uv = raster.interpolate(_chart().points)
         state, parts = (sample(image, uv, padding="zeros") for image in (self._state, _chart().regions))
         regions = Regions(*(part > 0.5 for part in cv2.split(parts)))
-        confidence, was_visible = cv2.extractChannel(state, 3), (face > self._non_skin | self._entered)
+        confidence = cv2.extractChannel(state, 3)
+        was_visible = face > self._non_skin | self._entered
         expected = cv2.cvtColor(state, cv2.COLOR_RGBA2RGB) / cv2.merge([np.maximum(confidence, 1e-3)] * 3)
         colours, grey = _relative_colours(crop, was_visible & (regions.plain | (confidence > 0.5)), expected)
         gradient = _gradient(colours)
@@ -158,7 +159,8 @@ class SkinModel:
         # In profile, lips and eyelids lie on the outline, where their motion resembles an entering occluder.
         entry = _border_mask(remaining) & cv2.erode(regions.skin_coloured.view(np.uint8), BORDER_KERNEL)
         entered = self._find_entered(colours, gradient, expected, change, remaining, entry)
-        self._non_skin, self._entered = non_skin, entered
+        self._non_skin = non_skin
+        self._entered = entered
         return Comparison(colours, change, non_skin, entered)
 
     def _find_entered(
@@ -192,7 +194,8 @@ class SkinModel:
 
     def update(self, comparison: Comparison, points: np.ndarray, visible: np.ndarray) -> None:
         """Update the running mean within the mask ``visible``; ``points`` (468, 3) is the mesh in mask pixels."""
-        chart, points = _chart().raster, append_rings(points)
+        chart = _chart().raster
+        points = append_rings(points)
         weight = cv2.erode(visible * np.where(comparison.change > 1, CHANGED_RATE_FACTOR, 1).astype(np.float32), SQUARE)
         positions = chart.interpolate(points[:, :2], outside=-1)
         colours, weight = (sample(image, positions, padding="zeros") for image in (comparison.colours, weight))
@@ -286,7 +289,8 @@ def _keep_edge_bounded(
     def total(values: np.ndarray) -> np.ndarray:
         return np.bincount(labels.take(inside), values.take(inside), count)
 
-    area, length = total(candidates), np.maximum(total(boundary), 1)
+    area = total(candidates)
+    length = np.maximum(total(boundary), 1)
     is_new = (total(entry) > 0) & (total(boundary & (edges > 1)) > MIN_EDGE_FRACTION * length)
     is_kept = total(previous) > KEPT_OVERLAP * area
     is_kept &= total(boundary & (edges > KEPT_EDGE)) > KEPT_EDGE_FRACTION * length
@@ -297,7 +301,8 @@ def _keep_opaque(candidates: np.ndarray, observed: np.ndarray, expected: np.ndar
     """Keep the components whose ``observed`` detail has little of the ``expected`` detail; a shadow preserves it."""
     if not candidates.any():
         return candidates
-    (count, labels), inside = cv2.connectedComponents(candidates), cv2.erode(candidates, DISC) > 0
+    count, labels = cv2.connectedComponents(candidates)
+    inside = cv2.erode(candidates, DISC) > 0
     observed, expected = observed[inside], expected[inside]
     covariance = np.bincount(labels[inside], observed * expected, count)
     variance = np.bincount(labels[inside], expected**2 + MIN_DETAIL**2, count)
@@ -306,7 +311,8 @@ def _keep_opaque(candidates: np.ndarray, observed: np.ndarray, expected: np.ndar
 
 @cache
 def _chart() -> Chart:
-    template, size = load_template(), (CHART_PX, CHART_PX)
+    template = load_template()
+    size = (CHART_PX, CHART_PX)
     points = template.uv.astype(np.float64) * (CHART_PX - 1)
     raster = rasterise(points, template.triangles, size)
     shape = raster.interpolate(append_rings(template.shape)[:, :2])

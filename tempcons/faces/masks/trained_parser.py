@@ -20,16 +20,19 @@ class TrainedParser(MaskTracker):
     def __init__(self) -> None:
         super().__init__()
         self._network = parsing.load_parser()
-        self._prior, self._prior_expiry = np.zeros(0), 0
+        self._prior = np.zeros(0)
+        self._prior_expiry = 0
 
     def parse(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         masks = parsing.parse(self._network, crop)
         face, _, occluder, _ = cv2.split(masks)
         if self.now.frame > self._prior_expiry:  # reuse the hands' masks, which cost more than the parser
             if (face * occluder).max() > 1 / HAND_ODDS:  # the product is high where an occluder touches the face
-                self._prior, self._prior_expiry = self.hand_masks(detection, quad), self.now.frame + MAX_REUSE_FRAMES
+                self._prior = self.hand_masks(detection, quad)
+                self._prior_expiry = self.now.frame + MAX_REUSE_FRAMES
             else:
-                self._prior, self._hands.hands = np.zeros(0), []
+                self._prior = np.zeros(0)
+                self._hands.hands = []
         if self._prior.any():
             odds = HAND_ODDS ** cv2.blur(self._prior.sum(0, np.float32), (3, 3))
             masks /= (1 + (odds - 1) * occluder)[..., None]

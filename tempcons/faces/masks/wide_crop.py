@@ -68,7 +68,8 @@ def read_crop(frame: FrameBuffer, quad: np.ndarray) -> tuple[np.ndarray, np.ndar
     image = frame.read((slice(low[1], high[1]), slice(low[0], high[0])), step)
     matrix = source_to_crop((quad - low + 0.5) / step - 0.5, MASK_PX)
     # Clamping the coordinates repeats the border many times as fast as warpAffine does.
-    inverse, steps = cv2.invertAffineTransform(matrix).astype(np.float32), np.arange(MASK_PX, dtype=np.float32)
+    inverse = cv2.invertAffineTransform(matrix).astype(np.float32)
+    steps = np.arange(MASK_PX, dtype=np.float32)
     x, y = (
         (right * steps + (down * steps + origin)[:, None]).clip(0, side - 1.001)
         for (right, down, origin), side in zip(inverse, image.shape[1::-1], strict=True)

@@ -58,7 +58,8 @@ def _log_chart(detection: MeshDetection) -> np.ndarray:
 
 
 def _shading_features(detection: MeshDetection) -> np.ndarray:
-    unwrapped, on_face = _log_chart(detection), _face_raster().index >= 0
+    unwrapped = _log_chart(detection)
+    on_face = _face_raster().index >= 0
     symmetric = (unwrapped + unwrapped[:, ::-1])[on_face & on_face[:, ::-1]].ravel()
     return symmetric - symmetric.mean()
 

@@ -30,8 +30,10 @@ def follow_past_edge(frame: FrameBuffer, last: MeshDetection, shift: np.ndarray)
     Returns:
         None if most of the face is inside the frame, or if too little of it can be followed.
     """
-    points, size = last.measurement.points, np.array(frame.size[::-1])
-    quad, expected = head_quad(points), (points + shift)[:, :2]
+    points = last.measurement.points
+    size = np.array(frame.size[::-1])
+    quad = head_quad(points)
+    expected = (points + shift)[:, :2]
     margin = FLOW_WINDOW[0] / 2 * side_px(quad) / CROP_PX  # crops are mirrored beyond the edge
     is_inside = ((expected > margin) & (expected < size - margin)).all(1)
     if not MIN_POINTS <= is_inside.sum() < len(points) / 2:

@@ -40,8 +40,11 @@ class HeadTracker:
     """Turns the mesh detections of successive frames into smoothed heads, with a delay of ``lag`` frames."""
 
     def __init__(self, parser: Parser, fps: float, lag: int) -> None:
-        self.parser, self.fps, self.lag = parser, fps, lag
-        self._smoother, self._buffered = MeshSmoother(), deque[_Observation]()
+        self.parser = parser
+        self.fps = fps
+        self.lag = lag
+        self._smoother = MeshSmoother()
+        self._buffered = deque[_Observation]()
         self._recent = deque[_Observation](maxlen=MASK_RADIUS)
         self._last_centre: np.ndarray | None = None  # face centre of the last released head
 
@@ -81,12 +84,15 @@ class HeadTracker:
     def _release(self, count: int) -> list[Head]:
         if count <= 0:
             return []
-        meshes, heads, rigid = self._smoother.release(count), [], load_template().rigid
+        meshes = self._smoother.release(count)
+        heads = []
+        rigid = load_template().rigid
         centres = [rigid @ points[:, :2] / rigid.sum() for points in islice(meshes, count + 1)]
         for index in range(count):
             neighbours = ([] if self._last_centre is None else [self._last_centre]) + centres[index : index + 2]
             velocity = (neighbours[-1] - neighbours[0]) * self.fps / max(len(neighbours) - 1, 1)
-            observation, self._last_centre = self._buffered.popleft(), centres[index]
+            observation = self._buffered.popleft()
+            self._last_centre = centres[index]
             # Rounded to the 8 bits that are stored, so that a stored head renders like this one.
             factor = 255 / observation.weight_sum
             masks = Masks(*(np.rint(factor * channel) / 255 for channel in cv2.split(observation.mask_sum)))

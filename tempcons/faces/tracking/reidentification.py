@@ -26,7 +26,8 @@ class People:
 
     def __init__(self, similarity: Similarity, known: Sequence[np.ndarray]) -> None:
         self.in_scene: dict[int, MeshDetection] = {}
-        self._similarity, self._known = similarity, known
+        self._similarity = similarity
+        self._known = known
         # For each person, the people who have shared a frame with them, and so can't be the same person.
         self._rivals = defaultdict[int, set[int]](set)
         self._galleries = [deque[np.ndarray](maxlen=GALLERY_SIZE)] if known else []
@@ -42,7 +43,8 @@ class People:
 
     def identify(self, faces: Sequence[MeshDetection], tracked: Collection[int]) -> list[int]:
         """Return the person of each new face in a frame, given the people who are tracked elsewhere in it."""
-        absent, matched = set(range(len(self._galleries))) - set(tracked), dict[int, int]()
+        absent = set(range(len(self._galleries))) - set(tracked)
+        matched = dict[int, int]()
         descriptors = enumerate(map(appearance_descriptor, faces))
         scores = [
             (self.likeness(person, new, self._similarity), index, person)
@@ -52,7 +54,8 @@ class People:
         for score, index, person in sorted(scores, reverse=True):
             # A person who returns in a new pose may look different. So also match a face that appears where they were
             # last seen, or in a scene that has shown nobody else.
-            last, is_alone = self.in_scene.get(person), len(self.in_scene) == len(faces) == 1
+            last = self.in_scene.get(person)
+            is_alone = len(self.in_scene) == len(faces) == 1
             is_back = last is not None and (is_alone or faces[index].is_at(last))
             if (score > SAME_PERSON or is_back) and index not in matched and person not in matched.values():
                 matched[index] = person

@@ -67,7 +67,8 @@ def search_thoroughly(frame: FrameBuffer, quarters: int, min_confidence: float) 
 def _confirm(
     frame: FrameBuffer, faces: list[Detection], quarters: int, tracked: Sequence[MeshDetection]
 ) -> list[Candidate]:
-    known, confirmed = list(tracked), []
+    known = list(tracked)
+    confirmed = []
     for face in (face for face in faces if not any(is_near(detection, face) for detection in tracked)):
         candidate = Candidate(face, find_mesh(frame, face.points))
         if candidate.mesh.presence > MIN_PRESENCE:

@@ -77,7 +77,9 @@ class Selector:
 
     def __init__(self, choice: PersonChoice, each_scene: bool) -> None:
         self.person: int | None = 0 if choice.appearances else None
-        self.may_be_portrait, self._choice, self._each_scene = False, choice, each_scene and not choice.is_named
+        self.may_be_portrait = False
+        self._choice = choice
+        self._each_scene = each_scene and not choice.is_named
         self._watched: Deformation | None = None  # the selected face, once this scene has shown it
 
     def start_scene(self) -> None:
@@ -114,7 +116,8 @@ class Selector:
                 for portrait in faces.keys() - alive.keys():
                     message = "align: a face that doesn't move is left out; align.face_box=%s selects it"
                     log.info(message, faces[portrait])
-                self.person, self._watched = choose(alive, self._choice), None
+                self.person = choose(alive, self._choice)
+                self._watched = None
                 self.may_be_portrait = not self._choice.is_named
         if self._watched is None and self.person is not None and self.person in faces:
             self._watched = Deformation(frame, faces[self.person])

@@ -31,7 +31,8 @@ class Deformation:
     """
 
     def __init__(self, frame: FrameBuffer, face: Detection) -> None:
-        self.amount, self._scale = 0.0, max(face.side, 1.0) / FACE_PX
+        self.amount = 0.0
+        self._scale = max(face.side, 1.0) / FACE_PX
         self._to_frame = np.diag([self._scale, self._scale, 1.0])
         self._to_frame[:2, 2] = face.centre - face.side / 2 - MARGIN_PX * self._scale
         self._template = self._crop(frame)[MARGIN_PX:-MARGIN_PX, MARGIN_PX:-MARGIN_PX].copy()
@@ -40,7 +41,8 @@ class Deformation:
         """Compare a later frame of the same scene. Once the face has clearly moved, this does nothing."""
         if self.amount > MOVING:
             return
-        crop, homography = self._crop(frame), np.eye(3, dtype=np.float32)
+        crop = self._crop(frame)
+        homography = np.eye(3, dtype=np.float32)
         homography[:2, 2] = cv2.minMaxLoc(cv2.matchTemplate(crop, self._template, cv2.TM_CCOEFF_NORMED))[3]
         try:
             cv2.findTransformECC(self._template, crop, homography, cv2.MOTION_HOMOGRAPHY, ECC_CRITERIA, None, 1)  # type: ignore[call-overload]
@@ -54,11 +56,13 @@ class Deformation:
 
     def _crop(self, frame: FrameBuffer) -> np.ndarray:
         """Return the face and its margin as a blurred float32 grey image."""
-        side, size = FACE_PX + 2 * MARGIN_PX, np.array(frame.size[::-1])
+        side = FACE_PX + 2 * MARGIN_PX
+        size = np.array(frame.size[::-1])
         step = int(np.clip(self._scale / 2, 1, size.min()))
         corners = cv2.perspectiveTransform(side * np.array([[[0.0, 0], [0, 1], [1, 0], [1, 1]]]), self._to_frame)[0]
         low = (corners.min(0) // step * step).clip(0, size - step).astype(int)
-        (left, top), (right, bottom) = low.tolist(), corners.max(0).clip(low + step, size).astype(int).tolist()
+        left, top = low.tolist()
+        right, bottom = corners.max(0).clip(low + step, size).astype(int).tolist()
         grey = cv2.cvtColor(frame.read((slice(top, bottom), slice(left, right)), step), cv2.COLOR_RGB2GRAY)
         grey = cv2.GaussianBlur(grey.astype(np.float32), (0, 0), max(self._scale / step, 1))
         matrix, flags = [[1, 0, -left], [0, 1, -top], [0, 0, step]] @ self._to_frame, cv2.WARP_INVERSE_MAP

@@ -58,13 +58,15 @@ def survey_clip(clip: Clip, config: AlignConfig, cache: Cache, commercial_use: b
     Raises:
         TempconsError: there is no such face, the choice is ambiguous, or a network is missing.
     """
-    parser, weights = choose_parser(commercial_use), tracker_records(commercial_use)
+    parser = choose_parser(commercial_use)
+    weights = tracker_records(commercial_use)
     choice = PersonChoice(str(config.face), config.face_box)
     quarters = 0 if config.turn == "auto" else config.turn // 90
     options: dict[str, Any] = {"lag": config.lookahead, "finds_cuts": config.scene_cuts, "quarters": quarters}
 
     def make(folder: Path) -> dict[str, Any]:
-        tracker, rows = Tracker(choice, parser, clip.fps, **options), []
+        tracker = Tracker(choice, parser, clip.fps, **options)
+        rows = []
 
         def heads() -> Iterator[Head]:
             tracked = prefetch(tracker.heads(map(RgbBuffer, prefetch(clip.frames.stream()))))

@@ -29,10 +29,15 @@ class Track:
     """
 
     def __init__(self, person: int, first: MeshDetection) -> None:
-        self.person, self.last, self.missed = person, first, 0
+        self.person = person
+        self.last = first
+        self.missed = 0
         self.output: tuple[int, HeadTracker] | None = None
-        self._previous, self._shift, self._age = first, np.zeros(3), 0
-        self._jumps, self._missed_at_delivery = deque[float](maxlen=NEIGHBOURS), 0
+        self._previous = first
+        self._shift = np.zeros(3)
+        self._age = 0
+        self._jumps = deque[float](maxlen=NEIGHBOURS)
+        self._missed_at_delivery = 0
         self._pending = deque[list[TrackedHead]]()
 
     @property
@@ -48,15 +53,19 @@ class Track:
         is_seen = new.presence > MIN_PRESENCE
         if new.presence < LOST and (near := [face for face in faces() if is_near(self.last, face, MAX_STEP)]):
             nearest = min(near, key=lambda face: float(np.linalg.norm(face.centre - self.face.centre)))
-            new, is_seen = find_mesh(frame, nearest.points, new), True
+            new = find_mesh(frame, nearest.points, new)
+            is_seen = True
         if new.presence < LOST and not self.missed and (measurement := follow_past_edge(frame, self.last, self._shift)):
-            new, is_seen = MeshDetection(measurement, new.presence, new.image), True
+            new = MeshDetection(measurement, new.presence, new.image)
+            is_seen = True
         if is_seen:
             self._shift = (new.measurement.points - last.points).mean(0) * (not self.missed)
         else:
             new = MeshDetection(Measurement(seed, 0.0), new.presence, new.image)
         self._jumps.append(float((new.measurement.points - last.points).std(0).sum()))
-        self._previous, self.last, self.missed = self.last, new, 0 if is_seen else self.missed + 1
+        self._previous = self.last
+        self.last = new
+        self.missed = 0 if is_seen else self.missed + 1
 
     @property
     def has_changed_person(self) -> bool:

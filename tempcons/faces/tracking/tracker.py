@@ -64,12 +64,16 @@ class Tracker:
 
     def __post_init__(self) -> None:
         choice, each_scene = self.choice, self.each_scene or self.choice.face == "largest"
-        self.people, self.appearances = list[int](), list[np.ndarray]()
-        self.cuts, self.shows_others = list[int](), list[bool]()
+        self.people = list[int]()
+        self.appearances = list[np.ndarray]()
+        self.cuts = list[int]()
+        self.shows_others = list[bool]()
         self._is_numbered = choice.is_named or choice.face == "all"
         similarity = np.dot if each_scene or self._is_numbered else similarity_in_any_light
-        self._people, self._selector = People(similarity, choice.appearances), Selector(choice, each_scene)
-        self._tracks, self._failed_searches = list[Track](), 0
+        self._people = People(similarity, choice.appearances)
+        self._selector = Selector(choice, each_scene)
+        self._tracks = list[Track]()
+        self._failed_searches = 0
 
     def __call__(self, frames: Iterable[Frame]) -> Iterator[tuple[Frame, list[TrackedHead]]]:
         """Yield each frame with its :meth:`heads`."""

@@ -44,7 +44,9 @@ class SaveByTime(pl.Callback):
     """Saves a checkpoint within a long epoch. The data module must be able to resume there."""
 
     def __init__(self, path: Path) -> None:
-        self.path, self.interval_s, self.saved_s = path, SAVE_EVERY_S, time.monotonic()
+        self.path = path
+        self.interval_s = SAVE_EVERY_S
+        self.saved_s = time.monotonic()
 
     def on_train_epoch_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         self.saved_s = time.monotonic()
@@ -91,7 +93,9 @@ class EpochLog(pl.Callback):
     """
 
     def __init__(self, name: str, metric: str) -> None:
-        self.name, self.metric, self.logged_s = name, metric, time.monotonic()
+        self.name = name
+        self.metric = metric
+        self.logged_s = time.monotonic()
 
     def on_train_epoch_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         self.logged_s = time.monotonic()
@@ -159,7 +163,8 @@ def build_callbacks(config: TrainerConfig, folder: Path, phase: str) -> list[pl.
     """
     components = [_in_own_folder(callback, phase) for callback in config.callbacks.values()]
     if config.restore_best:
-        path, criteria = folder / BEST_CHECKPOINT, _monitoring_checkpoint(config).values
+        path = folder / BEST_CHECKPOINT
+        criteria = _monitoring_checkpoint(config).values
         values = {name: criteria[name] for name in CRITERIA if name in criteria}
         values |= {"dirpath": str(path.parent), "filename": path.stem, "enable_version_counter": False}
         components.append(Component({TARGET: f"{__name__}.BestState", "save_weights_only": True, **values}, "trainer"))

@@ -73,7 +73,8 @@ def fit(
     Raises:
         KeyboardInterrupt: stopped by the user; the checkpoint is kept.
     """
-    checkpoint, phase = folder / LAST_CHECKPOINT, name.split()[0]
+    checkpoint = folder / LAST_CHECKPOINT
+    phase = name.split()[0]
     with warnings.catch_warnings(), preserve_determinism(), as_rank_zero():
         for message in IGNORED_WARNINGS:
             warnings.filterwarnings("ignore", message=message)
@@ -113,7 +114,8 @@ def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), 
     callbacks = sorted(callbacks, key=lambda callback: isinstance(callback, EpochRecord))  # it records what others log
     has_bar = any(isinstance(callback, ProgressBar) for callback in callbacks)
     if not has_bar and config.arguments.get("enable_progress_bar", sys.stderr.isatty()):
-        callbacks, has_bar = [*callbacks, RichProgressBar(leave=False)], True
+        callbacks = [*callbacks, RichProgressBar(leave=False)]
+        has_bar = True
     if config.callbacks and not defaults.get("logger"):  # some callbacks refuse to run without one
         defaults["logger"] = DummyLogger()
     if "profiler" in config.arguments:  # its report is a log message
@@ -139,7 +141,8 @@ def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), 
 @contextmanager
 def preserve_determinism() -> Iterator[None]:
     """Undo what a Trainer's ``deterministic`` and ``benchmark`` set for the whole process."""
-    mode, benchmark = torch.get_deterministic_debug_mode(), torch.backends.cudnn.benchmark
+    mode = torch.get_deterministic_debug_mode()
+    benchmark = torch.backends.cudnn.benchmark
     try:
         yield
     finally:

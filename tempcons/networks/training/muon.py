@@ -40,7 +40,8 @@ def is_kernel(parameter: Tensor) -> bool:
     """Return whether Muon trains a parameter: a kernel (1, O, I, K, K) or (O, I, K, K) that mixes channels."""
     if parameter.ndim < 4 or parameter.shape[-3] == 1:
         return False
-    outputs, inputs = parameter.shape[-4], math.prod(parameter.shape[-3:])
+    outputs = parameter.shape[-4]
+    inputs = math.prod(parameter.shape[-3:])
     return min(outputs, inputs) > MAX_IMAGE_CHANNELS and outputs * inputs * min(outputs, inputs) <= MAX_MULTIPLICATIONS
 
 

@@ -49,7 +49,8 @@ class Preconditioner(nn.Module):
 
     def precondition(self, gradient: Tensor) -> Tensor:
         """Store a gradient (L, D) in place of the oldest, and return g', computed with the Woodbury identity."""
-        memory, g = len(self.gradients), F.normalize((gradient * self.scale).flatten(), dim=0)
+        memory = len(self.gradients)
+        g = F.normalize((gradient * self.scale).flatten(), dim=0)
         oldest = int(self.seen.add_(1)) % memory
         self.gradients[oldest] = g
         self.products[oldest] = self.products[:, oldest] = self.gradients @ g

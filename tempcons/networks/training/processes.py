@@ -54,7 +54,8 @@ class SpawnedDDP(DDPStrategy):
         # Lightning would choose NCCL for GPUs, which Windows lacks.
         backend = None if torch.distributed.is_nccl_available() else "gloo"
         super().__init__(start_method=START_METHOD, process_group_backend=backend)
-        self.ignored, self.keeps_memory = ignored, KEEPING.is_set()
+        self.ignored = ignored
+        self.keeps_memory = KEEPING.is_set()
 
     def setup_environment(self) -> None:
         use_driver_check()

@@ -32,7 +32,8 @@ class RunLog:
     """
 
     def __init__(self, loggers: Sequence[Component], folder: Path, settings: dict[str, Any]) -> None:
-        self.folder, self.id = folder, str(folder)
+        self.folder = folder
+        self.id = str(folder)
         self.points: dict[tuple[str, float], dict[str, float]] = {}  # the curve's points, by phase and step in it
         self.last_values: dict[str, float] = {}  # of every key that was logged, as in the summary of a W&B run
         self._first_steps: dict[str, float] = {}  # the step at which each phase starts on their common axis
@@ -56,7 +57,8 @@ class RunLog:
     def _on_event(self, event: Event) -> None:
         if not isinstance(event, CurvePoint | EpochPoint) or event.run != self.id:
             return
-        phase, step = event.phase, event.step if isinstance(event, EpochPoint) else event.values["step"]
+        phase = event.phase
+        step = event.step if isinstance(event, EpochPoint) else event.values["step"]
         if phase not in self._first_steps:
             self._first_steps[phase] = self._last_step
         position = self._first_steps[phase] + step
@@ -143,7 +145,9 @@ class PhaseLogger(Logger):
     """
 
     def __init__(self, run: str, phase: str, first: Logger) -> None:
-        self.run, self.phase, self.first = run, phase, first
+        self.run = run
+        self.phase = phase
+        self.first = first
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_") or name == "first":  # while it is unpickled

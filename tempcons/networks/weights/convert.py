@@ -35,7 +35,8 @@ def keep_text_half(path: Path) -> None:
 
     with explain_read_errors(path), path.open("rb") as file:
         header = json.loads(file.read(int.from_bytes(file.read(8), "little")))
-        start, kept = file.tell(), {}
+        start = file.tell()
+        kept = {}
         for name in (name for name in header if name.startswith("text.")):
             first, last = header[name]["data_offsets"]
             file.seek(start + first)

@@ -52,7 +52,8 @@ def fetch(names: Iterable[str]) -> None:
     Raises:
         WeightsError: after all were tried; one line for each that is missing, with a way to get it by hand.
     """
-    problems, requested = [], list(dict.fromkeys(names))
+    problems = []
+    requested = list(dict.fromkeys(names))
     with tempfile.TemporaryDirectory() as folder:
         locate = cache(lambda requirement: find_package(requirement, Path(tempfile.mkdtemp(dir=folder))))
         for text in requested:
@@ -230,11 +231,13 @@ def download(url: str, target: Path, first_bytes: int | None = None, skip_bytes:
         length = int(response.headers.get("Content-Length", 0))
         if skip_bytes and not resumed:  # the server sends the whole file
             length -= sum(len(response.read(min(1 << 20, skip_bytes - done))) for done in range(0, skip_bytes, 1 << 20))
-        console, hidden = Console(stderr=True), not sys.stderr.isatty()
+        console = Console(stderr=True)
+        hidden = not sys.stderr.isatty()
         progress = wrap_file(response, length, description=target.name, console=console, transient=True, disable=hidden)
         with target.open("ab" if resumed else "wb") as file, progress as body:
             shutil.copyfileobj(body, file)
-    expected, received = length + (start if resumed else 0), target.stat().st_size
+    expected = length + (start if resumed else 0)
+    received = target.stat().st_size
     if length and received < expected:
         raise OSError(f"broke off after {received:,} of {expected:,} bytes; the same command resumes")
 

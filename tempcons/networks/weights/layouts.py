@@ -74,7 +74,8 @@ def recognise(root: Any) -> Checkpoint:
         root = {"G_ema": root}
     mean = None if root.get("latent_avg") is None else as_tensor(root["latent_avg"])
     if "state_dict" in root:  # an encoder or a mapper, saved with its generator ("decoder") and options
-        state, options = tensors(root["state_dict"]), root.get("opts")
+        state = tensors(root["state_dict"])
+        options = root.get("opts")
         if not any(key.startswith(("encoder.", "mapper.")) for key in state) and (generator := _find_generator(state)):
             return recognise({"g_ema": generator, "latent_avg": mean})
         options = (options.state if isinstance(options, Placeholder) else options) or {}
@@ -83,9 +84,11 @@ def recognise(root: Any) -> Checkpoint:
         return Checkpoint(kind, network, with_prefix(state, "decoder."), mean, options)
     network = next((root[key] for key in GENERATOR_KEYS if root.get(key) is not None), root)
     if isinstance(network, Placeholder):
-        state, options = module_state(network), network.args[0]["state"].get("_init_kwargs", {})
+        state = module_state(network)
+        options = network.args[0]["state"].get("_init_kwargs", {})
     else:
-        state, options = tensors({key: value for key, value in network.items() if key != "latent_avg"}), {}
+        state = tensors({key: value for key, value in network.items() if key != "latent_avg"})
+        options = {}
         state = _find_generator(state) or state
     if "synthesis.b4.const" in state:
         state, mean = from_nvidia(state), state.get("mapping.w_avg", mean)

@@ -131,7 +131,8 @@ def load_generator(path: Path, size: int | None = None) -> LoadedGenerator:
     """Load StyleGAN2 for ``size`` px from any supported layout, including checkpoints of encoders and mappers."""
     kinds = (layouts.GENERATOR, layouts.E4E, layouts.RESTYLE_PSP, layouts.RESTYLE_E4E, layouts.MAPPER)
     with open_checkpoint(path, *kinds, size=size) as contents:
-        generator, mean = build_generator(contents), contents.latent_avg
+        generator = build_generator(contents)
+        mean = contents.latent_avg
         if mean is not None:  # stored once, or for each row of the codes
             mean = mean.reshape(-1, generator.style_dim)[0].float()
         return LoadedGenerator(generator, mean)
@@ -155,7 +156,8 @@ def load_encoder(path: Path, size: int | None = None) -> PretrainedEncoder:
     with open_checkpoint(path, layouts.E4E, layouts.RESTYLE_PSP, layouts.RESTYLE_E4E, size=size) as contents:
         if contents.latent_avg is None:
             raise WeightsError("weights", "no latent_avg, which the encoder's codes are relative to")
-        rows, dim = count_layers(contents.state, r"styles\."), len(contents.state["styles.0.linear.weight"])
+        rows = count_layers(contents.state, r"styles\.")
+        dim = len(contents.state["styles.0.linear.weight"])
         mean = contents.latent_avg.float().reshape(-1, dim).expand(rows, dim).clone()
         if contents.kind == layouts.E4E:
             return PretrainedEncoder(load_into(E4EEncoder(layouts.size_for_rows(rows), dim), contents.state), mean)
@@ -169,7 +171,8 @@ def load_encoder(path: Path, size: int | None = None) -> PretrainedEncoder:
 def load_mapper(path: Path, n_latent: int) -> LevelsMapper:
     """Load StyleCLIP's levels mapper for codes of ``n_latent`` rows; levels that the file lacks are off."""
     with open_checkpoint(path, layouts.MAPPER, size=layouts.size_for_rows(n_latent)) as contents:
-        levels, dim = {key.partition(".")[0] for key in contents.state}, len(next(iter(contents.state.values())))
+        levels = {key.partition(".")[0] for key in contents.state}
+        dim = len(next(iter(contents.state.values())))
         return load_into(LevelsMapper(dim, n_latent, levels), contents.state)
 
 
@@ -187,7 +190,8 @@ def load_latent_transformer(path: Path) -> LatentTransformerNetwork:
     from tempcons.networks.latent_transformer import LatentTransformerNetwork
 
     with open_checkpoint(path, layouts.TRANSFORMER) as contents:
-        rows, dim = count_layers(contents.state, r"dense\."), len(contents.state["dense.0.weight"])
+        rows = count_layers(contents.state, r"dense\.")
+        dim = len(contents.state["dense.0.weight"])
         return load_into(LatentTransformerNetwork(rows, dim), contents.state)
 
 

@@ -160,7 +160,8 @@ def verify(item: Entry, path: Path) -> str:
     Raises:
         WeightsError: the file is damaged, or is not ``item``.
     """
-    sha256, published = hash_file(path), item.sha256 or ""
+    sha256 = hash_file(path)
+    published = item.sha256 or ""
     try:
         if not published and item.kind is not None:
             _check_contents(item, path, sha256)

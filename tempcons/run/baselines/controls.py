@@ -70,7 +70,8 @@ def flow_warped_mean(
     indices = range(len(frames))[scene]
     for t in indices:
         image = frames.images([t]).to(device)
-        total, weight = image.clone(), torch.ones_like(image[:, :1])
+        total = image.clone()
+        weight = torch.ones_like(image[:, :1])
         for neighbour in {t - 1, t + 1} & set(indices):
             other = frames.images([neighbour]).to(device)
             forward, backward = flow.pair(image, other)

@@ -28,7 +28,8 @@ class DeepVideoPrior(PartialCheckpointModule):
 
     def __init__(self, distance: Distance, seed: int, settings: PriorSettings) -> None:
         super().__init__()
-        self.distance, self.settings = distance, settings
+        self.distance = distance
+        self.settings = settings
         self.network: nn.Module = VideoPriorNet(width=settings.width, seed=seed)
         self.network.to(memory_format=torch.channels_last)  # a fifth faster on a CPU
 

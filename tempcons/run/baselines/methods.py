@@ -40,7 +40,8 @@ class DeepVideoPriorBaseline(PriorSettings, Baseline):
     def frames(self, edited: EditedCrops, latents: Latents, recipe: Recipe, context: Context) -> Frames:
         from tempcons.run.baselines.dvp import DeepVideoPrior, fit_video_prior
 
-        family, trainer = context.family, context.trainer.alone()
+        family = context.family
+        trainer = context.trainer.alone()
 
         def make(folder: Path) -> None:
             module = DeepVideoPrior(family.perceptual, context.seed, self)

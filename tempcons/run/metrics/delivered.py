@@ -49,7 +49,8 @@ class FaceScorer:
     """Collects face crops from streamed videos, and scores each video against the one named "source"."""
 
     def __init__(self, geometry: Geometry) -> None:
-        points, self.scenes = geometry.points[..., :2].astype(np.float64), geometry.aligned.scenes
+        points = geometry.points[..., :2].astype(np.float64)
+        self.scenes = geometry.aligned.scenes
         half_sides = CROP_SCALE * np.ptp(points, axis=1).max(1, keepdims=True)
         self.quads = corners(points.mean(1), half_sides * [1, 0])
         self.meshes = list(map(map_mesh, source_to_crop(self.quads, CROP_PX), geometry.points))
@@ -70,7 +71,8 @@ class FaceScorer:
         }
         by_gap = in_threads(partial(self._warp_errors, blurred), FRAME_GAPS.values())
         errors = dict(zip(FRAME_GAPS, by_gap, strict=True))
-        network, scores = mesh.load_face_mesh(), {}
+        network = mesh.load_face_mesh()
+        scores = {}
         meshes = {
             name: np.stack(
                 [network(crop, mesh.face_window(seed))[0] for crop, seed in zip(crops, self.meshes, strict=True)]
@@ -81,7 +83,8 @@ class FaceScorer:
         width = np.linalg.norm(np.subtract(*meshes["source"][:, mesh.TEMPLES].swapaxes(0, 1)), axis=1).mean()
         for name, crops in blurred.items():
             squares = (np.square(a - b)[face] for a, b, face in zip(crops, blurred["source"], self.faces, strict=True))
-            change, lips = np.sqrt([square.mean() for square in squares]), mesh.opening(meshes[name], mesh.INNER_LIPS)
+            change = np.sqrt([square.mean() for square in squares])
+            lips = mesh.opening(meshes[name], mesh.INNER_LIPS)
             lips_move = source_lips.std() > MIN_LIP_STD and lips.std() > 0
             summary = {column: safe_ratio(error[name].sum(), error["source"].sum()) for column, error in errors.items()}
             summary |= {
@@ -105,10 +108,12 @@ class FaceScorer:
 
     def _warp_errors(self, videos: Mapping[str, Sequence[np.ndarray]], gap: int) -> dict[str, np.ndarray]:
         """Return (T,) squared errors per video, between frames ``gap`` apart, along the source's flow."""
-        flow, errors = DISFlow(upscale=1), {name: np.zeros(len(self.quads)) for name in videos}
+        flow = DISFlow(upscale=1)
+        errors = {name: np.zeros(len(self.quads)) for name in videos}
         for index in (index for scene in self.scenes for index in scene[:-gap]):
             pair = self._greys[index], self._greys[index + gap]
-            forward, backward = flow.estimate(*pair), flow.estimate(*pair[::-1])
+            forward = flow.estimate(*pair)
+            backward = flow.estimate(*pair[::-1])
             round_trip = forward + warp(backward, forward, padding="zeros")
             visible = self.faces[index] & (np.linalg.norm(round_trip, axis=2) < CONSISTENT_PX)
             for name, crops in videos.items():

@@ -91,7 +91,8 @@ def face_box(quad: np.ndarray, size: tuple[int, int]) -> Box | None:
         quad: (4, 2) corners of the face's crop in px, x first.
     """
     side = FACE_FRACTION * float(np.linalg.norm(quad[1] - quad[0]))
-    low, high = quad.mean(0) - side / 2, quad.mean(0) + side / 2
+    low = quad.mean(0) - side / 2
+    high = quad.mean(0) + side / 2
     (left, right), (top, bottom) = (
         np.clip([low[axis], high[axis]], 0, size[1 - axis]).round().astype(int).tolist() for axis in (0, 1)
     )

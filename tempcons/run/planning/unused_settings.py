@@ -66,7 +66,9 @@ def given_settings(values: dict[str, Any]) -> list[str]:
 
 def _why_unused(name: str, part: EditConfig, composed: dict[str, Any], composites: bool) -> str:
     """Return why a single edit doesn't read a setting, or an empty string if it does."""
-    values, family, field = composed["edit"], composed["family"]["name"], name.partition(".")[0]
+    values = composed["edit"]
+    family = composed["family"]["name"]
+    field = name.partition(".")[0]
     if field in (*TIMES, *LAYER_SETTINGS, "check_result") and not composites:
         return f"phase={composed['phase']} ends before compositing"
     if field == "fade" and values.get("from") is None and values.get("to") is None:

@@ -74,7 +74,9 @@ def compare_full_frames(
 
     def make(folder: Path) -> dict[str, Metrics]:
         family.to_device()
-        absolute, scorer, source = {}, FaceScorer(geometry), None
+        absolute = {}
+        scorer = FaceScorer(geometry)
+        source = None
         for name, frames in videos.items():
             metrics = FaceMetrics(faces, family.measuring_flow, cuts, family.device, stride, source)
             source = source or metrics

@@ -56,7 +56,9 @@ def report_of(outcome: Outcome, name: str, fps: float = FOLDER_FPS, **manifest: 
 
 def write_outcome(folder: Path, outcome: Outcome, report: Run) -> dict[str, Path]:
     """Write the report, the curves and the result into a folder, and return the videos and images by name."""
-    direct, last, frame_ids = outcome.direct, outcome.last, outcome.direct.frame_ids.tolist()
+    direct = outcome.direct
+    last = outcome.last
+    frame_ids = outcome.direct.frame_ids.tolist()
     result = StoredResult("codes", last.codes, unwrapped(last.generator), frame_ids, outcome.metrics, outcome.flows)
     with all_or_nothing(folder):
         write_curves(folder, outcome.curve, outcome.epochs)

@@ -61,7 +61,8 @@ class Video:
     @classmethod
     def read(cls, path: Path, name: str = "", title: str = "", link: str = "") -> Video:
         """Read a video file. The slices of a large video are subsampled."""
-        info, name = probe(path), name or path.stem
+        info = probe(path)
+        name = name or path.stem
         step = math.ceil(max(info.size) / SLICE_SIDE)
         frames = read_pyav(info, range(min(len(info), SLICE_FRAMES)))
         sampled = np.stack([frame[::step, ::step].copy() for frame in frames])

@@ -158,7 +158,8 @@ def write_report(folder: Path, run: Run, written: Mapping[str, Path] | None = No
         The files by name: those in ``written``, one video per variant, "side_by_side" with all variants, "slices" and
         "masks_PHASE".
     """
-    files, settings = dict(written or {}), VideoSettings(run.fps)
+    files = dict(written or {})
+    settings = VideoSettings(run.fps)
     for name, frames in run.videos.items():
         files[name] = write_video(folder / f"{name}.mp4", frames, settings)
     files["side_by_side"] = write_video(folder / "side_by_side.mp4", side_by_side(run.videos), settings)

@@ -31,10 +31,12 @@ def deliver(edits: Sequence[PersonResult], job: Job) -> dict[str, Path]:
 
     A dry run writes nothing, and neither does a run that ends with the aligned crops.
     """
-    config, first = job.config, edits[0].composited
+    config = job.config
+    first = edits[0].composited
     if first is None or config.dry_run:
         return {}
-    targets, title = Targets(job.folder), f"{config.edit.name}, draft" if config.draft else config.title
+    targets = Targets(job.folder)
+    title = f"{config.edit.name}, draft" if config.draft else config.title
 
     def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
         for composite in (edit.composited.composite for edit in edits if edit.composited):
@@ -67,7 +69,8 @@ def save_report(
         write_json(job.folder / "manifest.json", manifest)
         return dict(files)
     phase_folders = {name: phase.folder for name, phase in edits[0].references.phases.items() if name != MOVED}
-    original, device = unwrapped(job.context.family.generator), job.context.family.device
+    original = unwrapped(job.context.family.generator)
+    device = job.context.family.device
     with all_or_nothing(job.folder):
         job.run_log.log_epochs(phase_folders, job.context.cache.reused)
         write_results(job.folder, stored_results(report, edits), original, job.config.family.generator, device)
@@ -82,7 +85,8 @@ def stored_results(report: Run, edits: Sequence[PersonResult]) -> list[StoredRes
     results = []
     for config, _, references, composited in edits:
         for name, rendered in composited.rendered if composited else [(config.edit.name, references)]:
-            last, metrics = rendered.last, report.logged if rendered is edits[0].references else {}
+            last = rendered.last
+            metrics = report.logged if rendered is edits[0].references else {}
             frame_ids = rendered.edited.frame_ids.tolist()
             flows = None if last.flows is None else last.generator.own_flows(last.flows)
             results.append(StoredResult(name, last.codes, unwrapped(last.generator), frame_ids, metrics, flows))

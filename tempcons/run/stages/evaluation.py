@@ -50,13 +50,16 @@ def evaluate(edits: Sequence[PersonResult], job: Job) -> Run | None:
 
 def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
     """Measure the direct edit, the phases, the baselines and the controls on the aligned crops."""
-    config, context = edit.config, job.context
-    whole, person = edit.references, edit.person
+    config = edit.config
+    context = job.context
+    whole = edit.references
+    person = edit.person
     geometry = person.geometry.select(np.searchsorted(person.aligned.frame_ids, whole.edited.frame_ids))
     indices = measured_indices(whole.edited, geometry, config)
     measurements = whole.measurements or cached_measurements(whole.edited, context, indices)
     edited, phases = measured_part(whole, indices)[:2]
-    geometry, evaluator = geometry.select(indices), measurements.evaluator
+    geometry = geometry.select(indices)
+    evaluator = measurements.evaluator
     videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
     baselines = run_baselines(config, edited, geometry, person.latents, context.without_logging())
     measured = {**videos, **baselines}
@@ -89,7 +92,9 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
 
 def evaluate_composited(results: StepResults, edits: Sequence[PersonResult], job: Job) -> dict[Path, Metrics]:
     """Measure the composited video ("result"), and the same video with layers baked from the direct edit ("direct")."""
-    direct, context, span = job.clip, job.context.without_logging(), compared_range(results, job.config.every_frame)
+    direct = job.clip
+    context = job.context.without_logging()
+    span = compared_range(results, job.config.every_frame)
     for config, _, _, composited in edits:
         assert composited is not None
         direct = without_phases(composited, config, direct, context, job.clip.frame_ids[span])

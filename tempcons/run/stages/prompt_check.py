@@ -97,7 +97,8 @@ def _hair_obstacle(part: EditConfig, person: Person) -> str | None:
     scope = scope_of(part.target)
     if part.layer != "auto" or scope.only_part != "hair":
         return None
-    head, frame = person.geometry.head(0), person.clip.at(person.aligned.frame_ids).frames.take(0)
+    head = person.geometry.head(0)
+    frame = person.clip.at(person.aligned.frame_ids).frames.take(0)
     if person.geometry.wears(0, "hat") or HairCrop.from_frame(head, RgbBuffer(frame)).is_covered:
         return "this person wears a hat or a headscarf"
     if part.strength > 0 and scope.removes_hair and hair_below_eyes(head) > MAX_HAIR_BELOW_EYES:
@@ -124,7 +125,8 @@ def measure_change(part: EditConfig, config: Config, person: Person, context: Co
     size = (siglip_image.SIZE,) * 2
     crops = [cv2.resize(crop_with_hair(clip.frames.take(0), quad), size) for clip in (background, edited.clip)]
     before, after = siglip_image.image_features(to_images(np.stack(crops)), registry.require_file(WEIGHTS))
-    text, faces = text_change(part.source, part.target) * (1 if part.strength > 0 else -1), LinearTextModel()
+    text = text_change(part.source, part.target) * (1 if part.strength > 0 else -1)
+    faces = LinearTextModel()
     gain = (after - before) @ text / ((text @ faces.axes) * faces.std).norm()
     return float(F.cosine_similarity(after - before, text, dim=0)), float(gain)
 

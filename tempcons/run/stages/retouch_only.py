@@ -15,7 +15,9 @@ from tempcons.video.clip_frames import Clip
 def retouched_references(person: Person, retouched: Clip, context: Context) -> PhaseResults:
     """Return crops of the retouched clip's reference frames, which take the direct edit's place in the report."""
     person = person.select(select_references(person.geometry, MAX_PER_SCENE))
-    aligned, latents, references = person.inverted, person.latents, retouched.at(person.inverted.frame_ids)
+    aligned = person.inverted
+    latents = person.latents
+    references = retouched.at(person.inverted.frame_ids)
     key = make_key("retouched", {"clip": references, "aligned": aligned})
     crops = replace(aligned, frames=crops_of(references, aligned.quads, context.family.size), key=key)
     unedited = Rendering(codes=latents.codes, generator=latents.generator, frames=aligned.frames)

@@ -36,5 +36,6 @@ def family_for_styles(config: Config, device: torch.device) -> FamilyConfig:
             log.warning("%s, and is blurred at %d px; set family.size=%d, or learn it again", finding, size, trained)
         else:
             log.info("%s, so the generator renders that size; learn it again for more", finding)
-            family, size = replace(family, size=trained), trained
+            family = replace(family, size=trained)
+            size = trained
     return family

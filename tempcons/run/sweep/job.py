@@ -97,7 +97,8 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
     if config.trainer.devices != 1:
         raise ConfigError("config", f"trainer.devices = {config.trainer.devices} in a sweep", "leave it at 1")
     with FileLock(folder / ".lock"):
-        status, code = read_status(folder), code_key(config, job_origin().folders)
+        status = read_status(folder)
+        code = code_key(config, job_origin().folders)
         logger_settings: Any = OmegaConf.to_container(config.logger, resolve=True)
         destinations = log_destinations(logger_settings)
         if status["state"] == "done":

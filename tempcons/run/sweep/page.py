@@ -37,9 +37,11 @@ def write_sweep_page(folder: Path) -> Path:
         >>> from pathlib import Path
         >>> tempcons.write_sweep_page(Path("outputs/sweeps/NAME"))  # doctest: +SKIP
     """
-    jobs, metrics = read_jobs(folder), read_metrics(folder)
+    jobs = read_jobs(folder)
+    metrics = read_metrics(folder)
     table = jobs_table(jobs, metrics)
-    variants, (results, *comparisons) = group_seeds(table), summarise(table)
+    variants = group_seeds(table)
+    results, *comparisons = summarise(table)
     videos = read_videos(folder, jobs, metrics[metrics.is_result], variants)
     labels = {job: variant.label for variant in variants for job in variant.jobs}
     metrics = metrics.assign(settings=metrics.job.map(labels))  # so that the points have the numbers of the rows

@@ -71,7 +71,8 @@ def plot_settings(table: pd.DataFrame) -> Figure:
 
     figure, panels, trade_offs = _settings_axes(table, first, values)
     for index, (label, line) in enumerate(lines.items()):
-        colour, shift = f"C{index}", has_spread * DODGE * ((index + 0.5) / len(lines) - 0.5)
+        colour = f"C{index}"
+        shift = has_spread * DODGE * ((index + 0.5) / len(lines) - 0.5)
         style: dict[str, Any] = {"fmt": "o-" if has_spread else "o:", "color": colour, "label": escape_math(label)}
         mean = pd.DataFrame([variant.metrics.mean() for variant in line])
         std = pd.DataFrame([variant.metrics.std() for variant in line]).fillna(0)
@@ -100,7 +101,8 @@ def _settings_axes(
 ) -> tuple[Figure, dict[str, Axes], dict[str, Axes]]:
     """Lay out :func:`plot_settings`. Return the figure, and by metric its axes over the setting and over LPIPS."""
     metrics = [metric for metric in PANELS if metric == "change" or table[metric].notna().any()]
-    changes, columns = [metric for metric in metrics if metric in CHANGES], ceil(len(metrics) / 2)
+    changes = [metric for metric in metrics if metric in CHANGES]
+    columns = ceil(len(metrics) / 2)
     figure = Figure(figsize=(14, 6), layout="constrained")
     grid = figure.add_gridspec(2, 1 + columns, width_ratios=(1.8, *[1] * columns))
     panels = {metric: figure.add_subplot(grid[index % 2, 1 + index // 2]) for index, metric in enumerate(metrics)}
@@ -163,7 +165,9 @@ def plot_training(curves: Mapping[str, pd.DataFrame], metrics: pd.DataFrame, job
         for (label, _), phase in logged.groupby([logged.job.map(jobs), "train/phase"], sort=False):
             # Several points of one job at the same step are kept apart.
             values = phase.groupby(["step", phase.groupby(["job", "step"]).cumcount()])[key]
-            mean, std, colour = values.mean(), values.std(), f"C{labels.index(label)}"
+            mean = values.mean()
+            std = values.std()
+            colour = f"C{labels.index(label)}"
             steps = mean.index.get_level_values("step")
             axes.plot(steps, mean, marker=".", linewidth=1, color=colour, label=escape_math(label))
             axes.fill_between(steps, mean - std, mean + std, color=colour, alpha=0.15, linewidth=0)

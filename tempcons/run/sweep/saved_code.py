@@ -36,7 +36,9 @@ def check_targets(arguments: Sequence[str], changes: Sequence[str]) -> None:
         arguments: all overrides of the repeat. Their code is not imported.
     """
     discrete = [argument for argument in arguments if "interval(" not in argument]
-    catalogue, seen, named = Catalogue(folders_in([*arguments, *changes])), set[str](), set[str]()
+    catalogue = Catalogue(folders_in([*arguments, *changes]))
+    seen = set[str]()
+    named = set[str]()
     for job in expand_jobs(discrete, [f"file://{folder}" for folder in catalogue.folders]):
         if not seen.issuperset(job) or not seen:  # each swept value once
             seen.update(job)

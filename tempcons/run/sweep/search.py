@@ -56,7 +56,8 @@ def prepare_search(config: DictConfig) -> None:
     Raises:
         ConfigError: no run logs such a key, or the directions don't match the objectives.
     """
-    names, chosen = objective_names(config, config.hydra), _chosen_directions(config.hydra)
+    names = objective_names(config, config.hydra)
+    chosen = _chosen_directions(config.hydra)
     if not names:
         raise ConfigError("sweep", "sweep.objectives is empty", "name a metric, as in sweep.objectives=[e_warp]")
     for name in names:
@@ -89,7 +90,9 @@ def _chosen_directions(hydra: Any) -> list[str]:
 
 def check_objective(name: str, baselines: Sequence[str] = ()) -> None:
     """Raise ConfigError unless a run with these baselines may log a key."""
-    (row, _, metric), rows, metrics = name.rpartition("/"), (*ROWS, *baselines), (*MINIMISED, *MAXIMISED)
+    row, _, metric = name.rpartition("/")
+    rows = (*ROWS, *baselines)
+    metrics = (*MINIMISED, *MAXIMISED)
     if OPEN_KEYS.fullmatch(name) or (metric in metrics and (row in ("", *rows) or row.startswith("recipe_"))):
         return
     known = [f"{other}/{metric}" for other in rows] if metric in metrics else metrics
@@ -103,7 +106,8 @@ def select_objectives(logged: Mapping[str, float], names: Sequence[str], is_firs
         ConfigError: the first trial lacks one, so the others would most likely run in vain.
     """
     for name in (name for name in names if name not in logged):
-        finding, remedy = f"sweep.objectives: this trial logged no {name!r}", near_names(name, logged)
+        finding = f"sweep.objectives: this trial logged no {name!r}"
+        remedy = near_names(name, logged)
         if is_first:
             raise ConfigError("sweep", finding, remedy)
         log.warning("%s, so it is left out", finding)

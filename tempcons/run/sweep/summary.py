@@ -61,7 +61,8 @@ def summarise(table: pd.DataFrame) -> list[Section]:
         rows = by_reference.setdefault(comparison.reference.label, {})
         rows[numbers[comparison.variant]] = format_comparison(comparison, table)
     for number, (reference, rows) in enumerate(by_reference.items(), 1):
-        title, note = f"Differences from {reference}, seed by seed", DIFFERENCES if number == len(by_reference) else ""
+        title = f"Differences from {reference}, seed by seed"
+        note = DIFFERENCES if number == len(by_reference) else ""
         sections.append(Section(title, labels.loc[list(rows)], pd.DataFrame.from_dict(rows, orient="index"), note))
     return sections
 
@@ -97,7 +98,10 @@ def format_spread(values: pd.Series, column: pd.Series, sign: str = "") -> str:
     if not values.count():
         return "-"
     if column.name in PERCENTAGES:
-        scale, unit, decimals, sign = 100.0, "%", int(values.count() > 1), "+"
+        scale = 100.0
+        unit = "%"
+        decimals = int(values.count() > 1)
+        sign = "+"
     else:
         scale, unit = (1e4, "e-4") if str(column.name).startswith("e_") else (1.0, "")
         decimals = max(decimals_for(scale * column.dropna()), 2 if unit else 3)

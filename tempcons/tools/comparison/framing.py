@@ -22,7 +22,8 @@ def find_margins(edited: Clip, source: Clip) -> np.ndarray | None:
         (4,) left, top, right and bottom; negative for padding.
     """
     size = min(edited.frames.size, source.frames.size)
-    corners, offsets = np.array([[-0.5, -0.5, 1], [size[1] - 0.5, size[0] - 0.5, 1]]), []
+    corners = np.array([[-0.5, -0.5, 1], [size[1] - 0.5, size[0] - 0.5, 1]])
+    offsets = []
     for index in evenly_spaced(len(source.frames), SAMPLES):
         matrix = align(resized(edited.frames.take(index), size), resized(source.frames.take(index), size))
         offsets.append((corners @ matrix.T - corners)[:, :2])
@@ -43,8 +44,10 @@ def describe_margins(margins: np.ndarray) -> str:
 
 def uncrop(edited: Clip, source: Clip, margins: np.ndarray) -> Clip:
     """Put an edit's frames back into their place in the source's, which fill the margins."""
-    (height, width), (left, top, right, bottom) = source.frames.size, margins.tolist()
-    size, shift = (height - top - bottom, width - left - right), np.array([[1.0, 0, left], [0, 1, top]])
+    height, width = source.frames.size
+    left, top, right, bottom = margins.tolist()
+    size = (height - top - bottom, width - left - right)
+    shift = np.array([[1.0, 0, left], [0, 1, top]])
 
     def paste(frame: np.ndarray, whole: np.ndarray) -> np.ndarray:
         scaled = resized(frame, size)

@@ -59,7 +59,8 @@ def run(config: Config, paths: Mapping[str, str], folder: Path) -> dict[str, Met
     Raises:
         TempconsError: something the user can fix.
     """
-    device, cache = prepare_run(config, Path(config.output.root)), Cache(Path(config.output.cache))
+    device = prepare_run(config, Path(config.output.root))
+    cache = Cache(Path(config.output.cache))
     matched = match_videos(config.clip, paths, cache)
     for note in matched.notes:
         log.warning("compare: %s", note)

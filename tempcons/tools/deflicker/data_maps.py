@@ -85,7 +85,8 @@ class FalseColours:
     def restore(self, frame: np.ndarray, change: np.ndarray) -> np.ndarray:
         """Apply a change of its levels to a frame, giving floats."""
         before = self.levels(frame)[..., 0]
-        after, rest = np.rint(before + change[..., 0]).astype(int), frame - self.colours.take(before, 0)
+        after = np.rint(before + change[..., 0]).astype(int)
+        rest = frame - self.colours.take(before, 0)
         # A colour far from the map belongs to an overlay, such as a caption.
         is_overlay = 1 - below(energy(rest), 3 * MAX_DISTANCE)
         return (self.colours.take(after, 0, mode="clip") + weighted(rest, is_overlay)).clip(0, 255)
@@ -114,7 +115,8 @@ def find_value_range(frames: Iterable[np.ndarray]) -> ValueRange | None:
     for frame in frames:
         if (frame != frame[..., :1]).any():
             return None
-        low, high = min(low, float(frame.min())), max(high, float(frame.max()))
+        low = min(low, float(frame.min()))
+        high = max(high, float(frame.max()))
     return ValueRange(low, high) if high > low else None
 
 

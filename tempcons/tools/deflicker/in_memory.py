@@ -56,7 +56,8 @@ class ArrayVideo:
         is_video = values.ndim == 4 and len(values) > 1 and values.size and values.dtype.kind in "uif"
         if not is_video or not {values.shape[1], values.shape[3]} & set(CHANNELS):
             raise InputError("steady", f"the {name} is {values.dtype} of shape {shape}", REMEDY)
-        low, high = float(values.min()), float(values.max())
+        low = float(values.min())
+        high = float(values.max())
         if not np.isfinite([low, high]).all():
             raise InputError("steady", f"the {name} has values that are NaN or infinite", "check the model's output")
         values = values if values.shape[3] in CHANNELS else values.transpose(0, 2, 3, 1)
@@ -102,12 +103,14 @@ def steady_in_memory(edited: Any, original: Any, strength: float) -> Any:
     source = None if original is None else ArrayVideo.of(original, "original")
     if source is None or not shows_original(edit[0], source[0]):
         edit = edit.decoded()
-    videos, small_original = Videos.of(edit), None
+    videos = Videos.of(edit)
+    small_original = None
     if source is not None:
         if len(source) != len(edit):
             finding = f"the original has {len(source)} frames, and the edit {len(edit)}"
             raise InputError("steady", finding, "give the frames that correspond, or only the edit")
-        frames, size = rgb_frames(source), working_size(size_of(edit[0]))
+        frames = rgb_frames(source)
+        size = working_size(size_of(edit[0]))
         placement = find_placement(rgb_frames(edit), frames)
         small = LazyFrames(len(edit), lambda position: placement.apply(frames.take(position), size))
         videos = Videos(edit, videos.small_edit, small, placement.enlarges(frames.size, size_of(edit[0])))

@@ -49,7 +49,9 @@ class Brightness:
     """
 
     def __init__(self, frames: Frames, area: Area) -> None:
-        self.frames, self.area, self.light = frames, area, lru_cache(1)(self._light)
+        self.frames = frames
+        self.area = area
+        self.light = lru_cache(1)(self._light)
         self.colours = np.array([mean_colour(self._picture(index)) for index in range(len(frames))])
         self.luma = self.colours @ LUMA
 
@@ -65,8 +67,10 @@ class Brightness:
         Args:
             depth: the minimum fraction of the way to black or white.
         """
-        luma, fades = self.luma[scene.start : scene.stop], list[range]()
-        noise, trend = flicker_std(luma), median_filter(luma, 5, mode="nearest")
+        luma = self.luma[scene.start : scene.stop]
+        fades = list[range]()
+        noise = flicker_std(luma)
+        trend = median_filter(luma, 5, mode="nearest")
         for run in (run for scale in SCALES for run in _monotonic_runs(trend, scale)):
             before, after = trend[[run[0], run[-1]]]
             dark, bright = sorted((before, after))
@@ -121,7 +125,8 @@ class Lighting:
     def __init__(self, edit: Frames, original: Frames | None, area: Area, scenes: Sequence[range]) -> None:
         self.edit = Brightness(edit, area)
         self.original = None if original is None else Brightness(original, area)
-        boundaries, self.fades = {scene.start for scene in scenes}, list[range]()
+        boundaries = {scene.start for scene in scenes}
+        self.fades = list[range]()
         for scene in scenes:
             if self.original is None:
                 self.fades += self.edit.fades(scene, DEPTH_ALONE)
@@ -180,7 +185,8 @@ def _smoothed(values: np.ndarray, window: int = SLOW_WINDOW, degree: int = 1) ->
 
 def _monotonic_runs(trend: np.ndarray, scale: float) -> Iterator[range]:
     """Yield the ranges in which a trend (T,) rises or falls, after smoothing with ``scale`` frames."""
-    slope, start = np.diff(gaussian_filter1d(trend, scale, mode="nearest")), 0
+    slope = np.diff(gaussian_filter1d(trend, scale, mode="nearest"))
+    start = 0
     for sign, steps in groupby(np.sign(slope) * (np.abs(slope) >= MIN_SLOPE)):
         stop = start + len(list(steps))
         if sign:

@@ -14,7 +14,9 @@ SAMPLES, SEARCH_PX = 3, 384  # 3 frames are compared, with a longer side of 384 
 MIN_SIMILARITY = 0.15  # a crop or a padding must reach this correlation, or else the edit counts as stretched
 # If the correlation is below CLEAR_SIMILARITY, the edit may be zoomed in. The factors ZOOMS are tried first, and then
 # FINE_ZOOMS relative to the best of them.
-CLEAR_SIMILARITY, ZOOMS, FINE_ZOOMS = 0.5, np.geomspace(1.03, 2, 20), np.linspace(0.984, 1.016, 9)
+CLEAR_SIMILARITY = 0.5
+ZOOMS = np.geomspace(1.03, 2, 20)
+FINE_ZOOMS = np.linspace(0.984, 1.016, 9)
 # An edit holds several views if the ratio of its sides to the original's is this close to an integer.
 TILE_TOLERANCE = 0.02
 
@@ -97,7 +99,8 @@ def _best_shift(
 ) -> tuple[float, OriginalPlacement]:
     """Slide the smaller picture within the larger; return the highest correlation, and the placement that has it."""
     height, width = pairs[0][0].shape
-    size, scores = (max(round(extent[0] * height), 1), max(round(extent[1] * width), 1)), []
+    size = (max(round(extent[0] * height), 1), max(round(extent[1] * width), 1))
+    scores = []
     is_cropped = size[0] > height or size[1] > width
     for edit, original in pairs:
         placed = normalise_contrast(resized(original, size)) - 128

@@ -60,7 +60,8 @@ def make_plan(videos: Videos, edit: Frames, original: Frames | None) -> SteadyPl
     lighting = Lighting(edit, original, area, scenes)
     surveys = [survey_scene(videos, segment) for segment in track(lighting.segments, "surveying the scenes")]
     light, fade_gains = np.ones((2, len(edit), videos.small_edit[0].shape[2]))
-    light[:, :3], fade_gains[:, :3] = lighting.slow_light()[:, None], lighting.fade_gains()
+    light[:, :3] = lighting.slow_light()[:, None]
+    fade_gains[:, :3] = lighting.fade_gains()
     return SteadyPlan(scenes, surveys, light, fade_gains)
 
 

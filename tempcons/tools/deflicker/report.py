@@ -37,12 +37,14 @@ def write_report(folder: Path, result: DeflickerResult, inputs: Mapping[str, Any
 
     The page shows the first ``SLICE_FRAMES`` frames, and the metrics are of that part too.
     """
-    size, count = result.edit.frames.size, min(len(result.frames), SLICE_FRAMES)
+    size = result.edit.frames.size
+    count = min(len(result.frames), SLICE_FRAMES)
     videos = {} if result.original is None else {"original": result.original.frames(size)}
     videos |= {"edited": result.edit.frames.stream(), "steady": result.stream()}
     pairs = {name: _sample_pairs(result.scenes, count, gap) for name, gap in GAPS.items()}
     sampled = {position for sample in pairs.values() for pair in sample for position in pair}
-    copies, samples = folder / "small", {name: Sample(sampled) for name in videos}
+    copies = folder / "small"
+    samples = {name: Sample(sampled) for name in videos}
     for name, frames in videos.items():
         watched = track(samples[name].watch(islice(frames, count)), f"writing the report, {name}", count)
         write_preview(copies / f"{name}.mp4", watched, size, result.settings.fps, is_draft=True)
@@ -75,7 +77,9 @@ class Sample:
     """Keeps small copies of some frames of a video, and their sharpness at full size."""
 
     def __init__(self, positions: set[int]) -> None:
-        self.positions, self.frames, self.sharpness = positions, dict[int, np.ndarray](), list[float]()
+        self.positions = positions
+        self.frames = dict[int, np.ndarray]()
+        self.sharpness = list[float]()
 
     def watch(self, frames: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
         """Yield the frames (H, W, 3) uint8, so that the same pass can also write them."""
@@ -101,7 +105,8 @@ def measure(
         for first, second in sample:
             a, b = (guide[t] if follows_original else normalise_contrast(guide[t]) for t in (first, second))
             with opencv_in_one_thread():
-                forward, backward = estimate_flow(a, b), estimate_flow(b, a, scale=0.5)
+                forward = estimate_flow(a, b)
+                backward = estimate_flow(b, a, scale=0.5)
             visible = (inside(forward) > 0) & (2 * energy(chained(forward, backward)) < MAX_ROUND_TRIP_PX**2)
             for name, video in samples.items() if visible.any() else ():
                 error = energy(video.frames[first] - warp(video.frames[second], forward))

@@ -53,22 +53,26 @@ def run(edited: str, original: str | None, folder: Path, settings: SteadySetting
 
 def _write_videos(folder: Path, result: DeflickerResult, render: RenderConfig) -> Path:
     """Write the result with the edit's bit depth and transparency, and its layer if that is asked for."""
-    edit, settings = result.edit, replace(result.settings, lossless=render.lossless, crf=render.crf)
+    edit = result.edit
+    settings = replace(result.settings, lossless=render.lossless, crf=render.crf)
     suffix, deep = choose_format(edit, render)
 
     def colours(task: str) -> Iterator[np.ndarray]:
         frames = iter(track(result.stream(), task, len(edit.frames)))
         return with_label(frames) if render.label else frames
 
-    data_map, solved = result.data_map, colours("writing the video")
+    data_map = result.data_map
+    solved = colours("writing the video")
     frames = data_map.restored(solved, deep) if data_map else restore_depth(solved, edit, deep, alpha=False)
     if edit.has_alpha:
         frames = (remove_grey(frame, result.frames[position][..., 3]) for position, frame in enumerate(frames))
     video = write_video(folder / f"steady.{suffix}", frames, settings)
     if render.layer:
-        before, after = edit, colours("writing the layer")
+        before = edit
+        after = colours("writing the layer")
         if data_map:
-            before, after = data_map.clip, data_map.restored(after, deep=False)
+            before = data_map.clip
+            after = data_map.restored(after, deep=False)
         layers = change_layers(before.frames.stream(), after)
         write_video(folder / "layer.mov", layers, replace(settings, lossless=False, source=None))
     return video

@@ -45,7 +45,8 @@ def parse_steady_settings(arguments: Iterable[str]) -> SteadySettings:
         # Paths may be quoted, as they are for Hydra.
         is_quoted = len(text) > 1 and text[0] == text[-1] and text[0] in "'\""
         values[name] = text[1:-1].replace(f"\\{text[0]}", text[0]) if is_quoted else text
-    cache, text = Path(values.pop("output.cache", DEFAULT_CACHE)).expanduser(), values.pop("strength", "1")
+    cache = Path(values.pop("output.cache", DEFAULT_CACHE)).expanduser()
+    text = values.pop("strength", "1")
     try:
         strength = float(text)
     except ValueError:

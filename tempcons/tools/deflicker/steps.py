@@ -93,7 +93,9 @@ def remove_flicker(edited: str, original: str | None, settings: SteadySettings) 
     if data_map := MapClip.find(edit, source):
         log.info("steady: %s is read as a data map, %s", edit.source.name, data_map.coding.describe())
         edit = data_map.as_levels()
-    cache, count, size = Cache(settings.cache), len(edit.frames), working_size(edit.frames.size)
+    cache = Cache(settings.cache)
+    count = len(edit.frames)
+    size = working_size(edit.frames.size)
 
     def store_small(stage: str, key: Any, frames: Iterable[np.ndarray], has_alpha: bool) -> Stored:
         def write(folder: Path) -> None:
@@ -103,10 +105,13 @@ def remove_flicker(edited: str, original: str | None, settings: SteadySettings) 
             folder = cache.get(f"steady_{stage}", {stage: key, "size": size}, write)
         return Stored.open(folder, has_alpha)
 
-    large, keys = _with_alpha(edit), {"edit": [*_content(edit), data_map and data_map.coding]}
+    large = _with_alpha(edit)
+    keys = {"edit": [*_content(edit), data_map and data_map.coding]}
     small_edit = store_small("edit", keys["edit"], (resized(large[t], size) for t in range(count)), edit.has_alpha)
     small_colours = rgb_frames(small_edit) if edit.has_alpha else small_edit.file
-    paired, small_original, videos = None, None, Videos(large, small_edit, None)
+    paired = None
+    small_original = None
+    videos = Videos(large, small_edit, None)
     if source is not None:
         paired = pair_frames(edit, small_colours, source)
         keys["original"] = [_content(source), paired.placement, paired.positions, paired.has_all_motion]
@@ -156,7 +161,8 @@ def _with_alpha(clip: Clip) -> FrameSequence:
 
 def _write_chunks(folder: Path, frames: Iterable[np.ndarray], positions: range, edit: Clip) -> None:
     """Write frames in chunks. Each gets its own folder once it is complete, so that a stopped run keeps it."""
-    remaining, partial = iter(frames), folder / "checkpoint"
+    remaining = iter(frames)
+    partial = folder / "checkpoint"
     for start in positions[::CHUNK_FRAMES]:
         count = min(CHUNK_FRAMES, positions.stop - start)
         partial.mkdir(exist_ok=True)

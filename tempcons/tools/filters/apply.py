@@ -47,7 +47,8 @@ def apply_filter(
         TempconsError: the source can't be read, shows no such face, or the result can't be written.
     """
     clip = open_clip(replace(settings.clip, path=str(source)))
-    is_photo, parser = len(clip.frames) == 1, choose_parser(filter_.commercial_use)
+    is_photo = len(clip.frames) == 1
+    parser = choose_parser(filter_.commercial_use)
     if not is_photo:
         settings.span.check(clip.timestamps_s)
     amounts = [1.0] if is_photo else settings.span.weights(clip.timestamps_s).tolist()

@@ -46,7 +46,8 @@ def apply_to_all(filter_: Filter, sources: Iterable[Path], settings: ApplySettin
     Raises:
         WeightsError: a network is missing, so that no file can be edited.
     """
-    digest, folder = _hash_settings(filter_, settings), settings.root / FOLDER
+    digest = _hash_settings(filter_, settings)
+    folder = settings.root / FOLDER
     for argument in dict.fromkeys(sources):
         try:
             clips = _list_clips(argument, folder, settings)

@@ -85,7 +85,8 @@ def find_filter(text: str) -> Filter:
     """
     raw_name, colon, colour = text.partition(":")
     name = re.sub(r"[ -]", "_", raw_name.lower())
-    name, path = ALIASES.get(name, name), Path(os.path.expanduser(text))
+    name = ALIASES.get(name, name)
+    path = Path(os.path.expanduser(text))
     is_sentence = colour.startswith(" ") or ":" in colour  # "hair: red, eyes: blue"
     if name in filter_names() and not text.endswith(SUFFIX) and not is_sentence:
         return _load_ready_made(name, colour if colon else None)

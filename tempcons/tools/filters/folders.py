@@ -31,7 +31,8 @@ def list_sources(folder: Path, results: Path) -> list[Path]:
     if len(files) > MAX_FOLDER_FILES:
         finding = f"{folder} has too many files: the limit for a folder is {MAX_FOLDER_FILES}"
         raise InputError("apply", finding, "split it into several folders")
-    originals, edited = list[Path](), list[Path]()
+    originals = list[Path]()
+    edited = list[Path]()
     for path in sorted(files, key=lambda path: natural_key(str(path))):
         if path.suffix.lower() in IMAGE_SUFFIXES | VIDEO_SUFFIXES or is_photo(path):
             (edited if _is_result(path) else originals).append(path)

@@ -85,13 +85,16 @@ def parse_settings(arguments: Iterable[str]) -> ApplySettings:
         if (name := SHORT_NAMES.get(raw_name, raw_name)) not in SETTINGS:
             finding = f"a filter has no setting {raw_name!r}"
             raise ConfigError("config", finding, near_names(raw_name, [*SETTINGS, *SHORT_NAMES]))
-        (parse, expected), (group, key) = SETTINGS[name], name.split(".")
+        parse, expected = SETTINGS[name]
+        group, key = name.split(".")
         try:
             if text != "null":
                 groups[group][key] = parse(text)
         except ValueError as error:
             raise ConfigError("config", f"{raw_name} = {text}", f"give {expected}") from error
-    defaults, edit, align = ApplySettings(), groups["edit"], groups["align"]
+    defaults = ApplySettings()
+    edit = groups["edit"]
+    align = groups["align"]
     return ApplySettings(
         edit.get("strength", defaults.strength),
         Span.parse(edit),

@@ -41,15 +41,19 @@ def bake_paint(keyframes: Sequence[Keyframe]) -> Paint:
     near = np.stack([blur(cv2.dilate(mask, disc(OVERLAP)), 1.5) for mask in presence])
     weights = (near + 1e-3) ** 2 * (facing + 0.3) ** VISIBILITY_POWER
     mixed = ((weights / weights.sum(0))[..., None] * textures).sum(0).astype(np.float32)
-    darken, brighten = mixed[..., :3].clip(-1, 0), mixed[..., 3:].clip(0, MAX_BRIGHTEN)
+    darken = mixed[..., :3].clip(-1, 0)
+    brighten = mixed[..., 3:].clip(0, MAX_BRIGHTEN)
     return Paint(darken, brighten, Displacement.none(), keyframes[0].head.light, estimate_white(keyframes[0].frame))
 
 
 def _unwrap(keyframe: Keyframe) -> tuple[np.ndarray, np.ndarray]:
     """Unwrap a keyframe to ``darken`` and ``brighten`` (CHART, CHART, 6), and visibility (CHART, CHART) in [0, 1]."""
-    template, patch = load_template(), keyframe.face
-    points, scale = patch.view.local(append_rings(keyframe.head.points)), keyframe.head.pose.scale / patch.view.step
-    positions, texels_per_px = chart_raster().interpolate(points[:, :2], -10), texels_per_eye_distance() / scale
+    template = load_template()
+    patch = keyframe.face
+    points = patch.view.local(append_rings(keyframe.head.points))
+    scale = keyframe.head.pose.scale / patch.view.step
+    positions = chart_raster().interpolate(points[:, :2], -10)
+    texels_per_px = texels_per_eye_distance() / scale
 
     def to_chart(image: np.ndarray) -> np.ndarray:
         return sample(image, positions, padding="zeros")

@@ -50,7 +50,8 @@ def write_frames(source: Path, settings: PaintSettings) -> list[Path]:
 
 def write_frame(footage: Footage, position: int, pixels: np.ndarray | None = None) -> Path:
     """Write a frame, or ``pixels`` (H, W, 3) in its place, under a name that holds no other picture."""
-    png, stem = encode_frame(footage.clip, position, pixels), f"{footage.stem}_frame_{footage.clip.frame_ids[position]}"
+    png = encode_frame(footage.clip, position, pixels)
+    stem = f"{footage.stem}_frame_{footage.clip.frame_ids[position]}"
     names = (footage.settings.root / FOLDER / f"{name}.png" for name in numbered_names(stem))
     path = next(path for path in names if not path.exists() or (path.is_file() and path.read_bytes() == png))
     with atomic_file(path) as partial:
@@ -60,7 +61,8 @@ def write_frame(footage: Footage, position: int, pixels: np.ndarray | None = Non
 
 def encode_frame(clip: Clip, position: int, pixels: np.ndarray | None = None) -> bytes:
     """Encode a frame, or ``pixels`` in its place, as a PNG with the colour profile of its source."""
-    png, image = io.BytesIO(), Image.fromarray(clip.frames.take(position) if pixels is None else pixels)
+    png = io.BytesIO()
+    image = Image.fromarray(clip.frames.take(position) if pixels is None else pixels)
     image.save(png, "PNG", compress_level=1, icc_profile=source_profile(clip.source))
     return png.getvalue()
 

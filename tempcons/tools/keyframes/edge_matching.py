@@ -38,7 +38,8 @@ def find_restyled_frame(footage: Footage, picture: np.ndarray, position: int | N
     down = resize_matrix(frames.size, size)
     samples = [edge_field(frame, size) for frame in footage.sample_frames(position)]
     starts = [*_placements(picture.shape[:2], size), down @ homogeneous(guess.to_frame)]
-    attempts, threshold = [], MIN_SIMILARITY if position is None else MIN_NAMED_SIMILARITY
+    attempts = []
+    threshold = MIN_SIMILARITY if position is None else MIN_NAMED_SIMILARITY
     for start in starts:
         placed = _placed(picture, start, size)
         attempts.append(_refine(picture, start, max(samples, key=lambda edges: similarity(placed, edges))))
@@ -57,7 +58,8 @@ def find_restyled_frame(footage: Footage, picture: np.ndarray, position: int | N
 def edge_field(image: np.ndarray, size: tuple[int, ...]) -> np.ndarray:
     """Return an image's edges (h, w, 2) as vectors of twice their angle, so the sign of the contrast is ignored."""
     small = blur(cv2.resize(image, size[::-1], interpolation=cv2.INTER_AREA).astype(np.float32), 0.7)
-    x, y = cv2.Sobel(small, -1, 1, 0), cv2.Sobel(small, -1, 0, 1)
+    x = cv2.Sobel(small, -1, 1, 0)
+    y = cv2.Sobel(small, -1, 0, 1)
     xx, yy, xy = (blur(gray(product), 1.0) for product in (x * x, y * y, x * y))
     return cv2.merge([xx - yy, 2 * xy]) / (xx + yy + np.float32(0.1 * (xx + yy).mean() + 1))[..., None]
 
@@ -87,8 +89,10 @@ def _placed(picture: np.ndarray, matrix: np.ndarray, size: tuple[int, ...]) -> n
 
 def _refine(picture: np.ndarray, start: np.ndarray, edges: np.ndarray) -> tuple[np.ndarray, float]:
     """Fit a picture's map (3, 3) to a frame's edges (Evangelidis and Psarakis 2008); return it, and the similarity."""
-    size, placed = edges.shape[:2], _placed(picture, start, edges.shape[:2])
-    is_shown, correction = (placed[..., 0] != 0).view(np.uint8), np.eye(2, 3, dtype=np.float32)
+    size = edges.shape[:2]
+    placed = _placed(picture, start, edges.shape[:2])
+    is_shown = (placed[..., 0] != 0).view(np.uint8)
+    correction = np.eye(2, 3, dtype=np.float32)
     criteria = cv2.TERM_CRITERIA_COUNT | cv2.TERM_CRITERIA_EPS, 25, 1e-4
     with suppress(cv2.error):  # unrelated images don't converge
         for sigma in 4.0, 1.0:

@@ -53,7 +53,8 @@ def fit_colours(picture: np.ndarray, frame: np.ndarray, is_face: np.ndarray, val
     """
     stride = max(1, is_face.size // SAMPLES) | 1
     source, target = (blur(image, 2).reshape(-1, 3)[::stride] for image in (picture, frame))
-    terms, change = _polynomial_terms(source).astype(np.float64), target - source
+    terms = _polynomial_terms(source).astype(np.float64)
+    change = target - source
     outside, face = ((mask & valid).ravel()[::stride] for mask in (~is_face, is_face))
     sizes = [np.percentile(np.abs(change[side]).max(1), 70) if side.any() else np.inf for side in (outside, face)]
     is_seed = face if sizes[0] > 2 * sizes[1] + 4 else outside
@@ -113,7 +114,8 @@ def _significant_change(change: np.ndarray, edges: np.ndarray, valid: np.ndarray
 
     The noise is estimated as a constant plus a term that grows with ``edges``.
     """
-    magnitude, (flat, steep) = channel_max(np.abs(change)), np.percentile(edges[valid], [60, 90])
+    magnitude = channel_max(np.abs(change))
+    flat, steep = np.percentile(edges[valid], [60, 90])
     noise_per_edge = np.median((magnitude / (edges + 1))[valid & (edges >= steep)])
     noise = max(MIN_NOISE, np.median(magnitude[valid & (edges <= flat)])) + edges * noise_per_edge
     count, labels = cv2.connectedComponents((magnitude > WEAK * noise).view(np.uint8))

@@ -121,7 +121,9 @@ def _bake_paint(
     footage: Footage, pictures: list[MatchedPicture], tracker: Tracker, earlier: list[PaintedKeyframe]
 ) -> Baked:
     frame_ids = tuple(matched.frame_id for matched in pictures)
-    people, left_out, clip_only = dict[int, list[PaintedKeyframe]](), [], []
+    people = dict[int, list[PaintedKeyframe]]()
+    left_out = []
+    clip_only = []
     for matched in pictures:
         keyframes, locations = matched.as_paint()
         left_out += [f"{matched.picture.path.name}: {location}" for location in locations]
@@ -132,7 +134,8 @@ def _bake_paint(
             keyframe.release()
     if clip_only:
         log.info("paint: the filter lacks what belongs to this clip alone: %s", first_few(clip_only))
-    choice, is_one = tracker.choice, tracker.choice.is_named or _is_one_person(list(people), pictures, tracker)
+    choice = tracker.choice
+    is_one = tracker.choice.is_named or _is_one_person(list(people), pictures, tracker)
     # Select the person by appearance, because their number may change when the light does.
     if is_one and not choice.is_named:
         views = zip(tracker.people, tracker.appearances, strict=True)

@@ -29,7 +29,8 @@ def match_pictures(
     """
     opaque = [index for index, picture in enumerate(pictures) if picture.may_show_frame]
     by_detail = find_frames(footage, [pictures[i].pixels for i in opaque], [known[i] for i in opaque])
-    matches, matched = dict(zip(opaque, by_detail, strict=True)), []
+    matches = dict(zip(opaque, by_detail, strict=True))
+    matched = []
     for index, (picture, position) in enumerate(zip(pictures, known, strict=True)):
         if (match := matches.get(index)) and match.is_found:
             matched.append((picture.as_cutout() if picture.is_layer else picture, match))

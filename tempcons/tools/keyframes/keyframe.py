@@ -59,7 +59,8 @@ class Keyframe:
         """The patch around the head, with at least the resolution of the UV chart."""
         scale = self.head.pose.scale
         view = Viewport.around(append_rings(self.head.points), self.frame.size, MARGIN * scale)
-        view, to_frame = _with_step(view, int(scale // EYES_PX)), self.to_frame
+        view = _with_step(view, int(scale // EYES_PX))
+        to_frame = self.to_frame
         if not self.picture.is_layer:  # an image model may have moved the head relative to the background
             picture, inside = self.picture.on_grid(to_frame, view)
             picture = np.dstack([picture.astype(np.uint8), np.uint8(255) * inside])
@@ -79,7 +80,8 @@ class Keyframe:
         """The parts of the edit, in the whole frame."""
         view = self._whole
         frame, picture, _ = self._register(view, self.to_frame)
-        points, scale = view.local(self.head.points), self.head.pose.scale / view.step
+        points = view.local(self.head.points)
+        scale = self.head.pose.scale / view.step
         skin = project_chart(self.head, append_rings(self.head.points), view)[2] > 0.5
         skin &= silhouette(view.local(_with_forehead(self.head)), view.grid) > 0
         skin |= silhouette(points, view.grid) > 0
@@ -128,7 +130,8 @@ class Keyframe:
         """Say where the marks in a bool mask of ``separation`` are, largest first."""
         width = MIN_WIDTH * self.separation.scale
         count, labels = cv2.connectedComponents(grown(mask, 4 * width).view(np.uint8))  # merge nearby strokes
-        areas, locations = np.bincount(labels[mask], minlength=count), []
+        areas = np.bincount(labels[mask], minlength=count)
+        locations = []
         for label in np.argsort(-areas)[: (areas > max(width**2, 4)).sum()]:
             centre = np.argwhere(mask & (labels == label)).mean(0)[::-1] * self._whole.step
             locations.append(f"{place} at x={centre[0]:.0f}, y={centre[1]:.0f}")

@@ -69,11 +69,13 @@ class MatchedPicture:
         Raises:
             InputError: there is no face, another face, or no paint on anybody.
         """
-        path, frame = self.picture.path, RgbBuffer(self.frame)
+        path = self.picture.path
+        frame = RgbBuffer(self.frame)
         if not self.heads:
             finding = f"{path} is frame {self.frame_id}, in which the face isn't found"
             raise InputError("paint", finding, "paint on what tempcons frame writes; check align.face")
-        largest, keyframes = max(head.pose.scale for head in self.heads.values()), {}
+        largest = max(head.pose.scale for head in self.heads.values())
+        keyframes = {}
         for (person, head), small in zip(self.heads.items(), self.change.heads, strict=True):
             if head.pose.scale < largest and not self.change.touches(small):
                 continue
@@ -115,7 +117,8 @@ class MatchedPicture:
 
 def with_heads(footage: Footage, matches: Sequence[tuple[Picture, Match]]) -> tuple[list[MatchedPicture], Tracker]:
     """Track the people up to the last matched frame. Everybody is tracked, unless the user has chosen a person."""
-    tracker, clip = footage.tracker(), footage.clip
+    tracker = footage.tracker()
+    clip = footage.clip
     if tracker.choice.face == "auto" and not tracker.choice.is_named:
         tracker = replace(tracker, choice=replace(tracker.choice, face="all"))
     positions = [match.position for _, match in matches]

@@ -43,7 +43,8 @@ def find_frames(footage: Footage, pictures: Sequence[np.ndarray], known_position
     frames = footage.clip.frames
     matches = _search(footage, pictures, known_positions, placement=None)
     for index, (picture, position) in enumerate(zip(pictures, known_positions, strict=True)):
-        match, fills_frame = matches[index], aspect_difference(picture.shape, frames.size) <= ASPECT_TOLERANCE
+        match = matches[index]
+        fills_frame = aspect_difference(picture.shape, frames.size) <= ASPECT_TOLERANCE
         if fills_frame and (match.mismatch <= MAX_MISMATCH or _is_confirmed(match, picture, footage)):
             continue
         if (placement := find_placement(picture[..., :3], footage.sample_frames(position))) is not None:
@@ -86,7 +87,8 @@ def _search(
 
 
 def _match_frame(frame: np.ndarray, position: int, coarse: PictureTemplate, fine: PictureTemplate) -> Match:
-    initial, upscale = coarse.register(band_pass(frame, coarse.size))[0], resize_matrix(coarse.size, fine.size)
+    initial = coarse.register(band_pass(frame, coarse.size))[0]
+    upscale = resize_matrix(coarse.size, fine.size)
     detail = band_pass(frame, fine.size)
     matrix, mismatch = fine.register(detail, upscale @ initial @ np.linalg.inv(upscale))
     to_frame = resize_matrix(fine.size, frame.shape) @ matrix @ fine.from_picture

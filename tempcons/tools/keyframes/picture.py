@@ -74,7 +74,8 @@ class Picture:
             to_frame: (2, 3) affine map from the picture's pixels to the frame's.
         """
         matrix = grid_matrix(view)[:2] @ homogeneous(to_frame)
-        pixels, factors = self.pixels, np.linalg.norm(matrix[:, :2], axis=0)
+        pixels = self.pixels
+        factors = np.linalg.norm(matrix[:, :2], axis=0)
         if factors.max() < 0.8:  # anti-aliasing
             size = np.ceil(factors * pixels.shape[1::-1]).astype(int).tolist()
             pixels = cv2.resize(pixels, size, interpolation=cv2.INTER_AREA)

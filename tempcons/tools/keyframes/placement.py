@@ -36,7 +36,8 @@ def find_placement(picture: np.ndarray, frames: Iterable[np.ndarray]) -> np.ndar
         threshold = INLIER_PX * max(frame.shape) / WORKING_PX
         matrix, inliers = cv2.estimateAffinePartial2D(*ends, ransacReprojThreshold=threshold)
         if matrix is not None and inliers.sum() > most_inliers and abs(matrix[1, 0]) < MAX_ROTATION * matrix[0, 0]:
-            best, most_inliers = homogeneous(matrix), int(inliers.sum())
+            best = homogeneous(matrix)
+            most_inliers = int(inliers.sum())
     return best
 
 

@@ -36,12 +36,14 @@ def undo_redrawing(picture: np.ndarray, frame: np.ndarray, points: np.ndarray, s
     """
     if not is_redrawn(picture, frame, points):
         return picture
-    factor, size = min(1, FLOW_EYES_PX / scale, FLOW_PX / max(frame.shape)), frame.shape[1::-1]
+    factor = min(1, FLOW_EYES_PX / scale, FLOW_PX / max(frame.shape))
+    size = frame.shape[1::-1]
     small = [shrunk(image, factor) for image in (frame, picture)]
     old = structure(small[0])
     flow, visible = correspond(old, structure(small[1]))
     moved = sample(small[1], pixel_grid(old.shape) + flow)
-    new, recoloured = structure(moved), blur(channel_max(cv2.absdiff(moved, small[0])), 4)
+    new = structure(moved)
+    recoloured = blur(channel_max(cv2.absdiff(moved, small[0])), 4)
     alike = ramp(2 * blur(old * new, 4) / (blur(old**2 + new**2, 4) + 0.003), (0.8, 0.92))
     weights = visible * alike * (1 - ramp(cv2.dilate(recoloured, np.ones((7, 7))), RECOLOURED_RAMP))
     outlying = np.linalg.norm(flow - spread(flow, weights, 300.0), axis=2)
@@ -70,6 +72,7 @@ def _lip_flow(picture: np.ndarray, frame: np.ndarray, points: np.ndarray, scale:
     # Each lip moves as a whole with its inner edge, so that lips which were drawn fuller stay so.
     template = load_template()
     distances = np.linalg.norm(template.shape[:, None] - template.shape[mesh.INNER_LIPS], axis=2)
-    motion, distance = motion[mesh.INNER_LIPS[distances.argmin(1)]], distances.min(1)
+    motion = motion[mesh.INNER_LIPS[distances.argmin(1)]]
+    distance = distances.min(1)
     raster = rasterise(points, template.triangles[template.is_face], size_of(frame))
     return blur(raster.interpolate(motion * (1 - ramp(distance, LIP_REACH))[:, None]), 0.015 * scale)

@@ -43,13 +43,15 @@ def bake_restyled(picture: np.ndarray, is_shown: np.ndarray, view: View) -> Rest
     Args:
         is_shown: (H, W) bool; the analogy fills in the rest, which the picture has cut off.
     """
-    frame, scale = view.pixels.astype(np.float32), max((head.pose.scale for head in view.heads), default=1.0)
+    frame = view.pixels.astype(np.float32)
+    scale = max((head.pose.scale for head in view.heads), default=1.0)
     old, new = segment_both(frame, picture, view.heads)
     gain, kept = _kept_detail(picture, frame, is_shown)
     analogy = Analogy.fit(view, picture, is_shown & ((old > 0.5) == (new > 0.5)), float(gain.mean()))
     rendered = analogy.render(view)
     picture = np.where(is_shown[..., None], picture, rendered)
-    error, tolerance = channel_max(np.abs(picture - rendered)), _tolerance(picture, frame, rendered)
+    error = channel_max(np.abs(picture - rendered))
+    tolerance = _tolerance(picture, frame, rendered)
     matte = matte_people(picture, old, new, error, ramp(tolerance, REDRAWN_RAMP), scale)
     images = frame, picture, np.dstack([gain, tolerance + KEPT_TOLERANCE * np.abs(gain)])
 
@@ -60,7 +62,8 @@ def bake_restyled(picture: np.ndarray, is_shown: np.ndarray, view: View) -> Rest
     distances = [distance_to(silhouette(head.points, old.shape) > 0.5) / head.pose.scale for head in view.heads]
     people, added = [], matte.added * (1 - kept)  # stray hair that the frame has too is no addition
     for head, distance in zip(view.heads, distances, strict=True):
-        is_nearest, uncovered = grown(distance == np.min(distances, 0), EDGE * scale), np.zeros(3, bool)
+        is_nearest = grown(distance == np.min(distances, 0), EDGE * scale)
+        uncovered = np.zeros(3, bool)
         opacity = matte.opacity * is_nearest
         sprite = Sprite(opacity, np.zeros(2), head.points, uncovered, head.light, white=255, softness=0, on_body=True)
         person = cel(*images, (old > 0.5) & is_nearest, added)
@@ -104,14 +107,16 @@ def _colour_map(picture: np.ndarray, frame: np.ndarray, error: np.ndarray, head:
     A keyframe shows few teeth or none, so the analogy takes them for lips. The map is fitted to skin, eyes and what
     the mouth shows. It gives way if the analogy's ``error`` (H, W) on the face is far lower, as with lines.
     """
-    face, lips = silhouette(head.points, error.shape), fill_polygon(head.points[mesh.OUTER_LIPS], error.shape)
+    face = silhouette(head.points, error.shape)
+    lips = fill_polygon(head.points[mesh.OUTER_LIPS], error.shape)
     mouth, *eyes = (fill_polygon(head.points[contour], error.shape) for contour in mesh.OPENINGS)
     brightness = gray(frame) / (np.average(gray(frame), weights=face + 1e-9) + 1)
     iris = sum(eyes) * (1 - ramp(brightness, (0.6, 0.9)))  # the iris must not tint other dark parts
     picture = picture + iris[..., None] * (gray(picture)[..., None] - picture)
     weights = (face * (1 - lips) + OPENING_WEIGHT * (mouth + sum(eyes)))[face > 0] + 1e-6
     colours = np.column_stack([frame[face > 0] - 128, np.full(len(weights), 128)]).astype(np.float64)
-    weighted, change = colours.T * (weights / (weights.sum() + 1e-6)), (picture - frame)[face > 0]
+    weighted = colours.T * (weights / (weights.sum() + 1e-6))
+    change = (picture - frame)[face > 0]
     matrix = np.linalg.solve(weighted @ colours + RIDGE * np.eye(4), weighted @ change)
     ratio = (weights @ error[face > 0] + 1) / (weights @ np.abs(colours @ matrix - change).max(1) + 1)
     offset = 128 * (matrix[3] - matrix[:3].sum(0))

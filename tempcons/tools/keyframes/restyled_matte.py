@@ -34,7 +34,9 @@ def segment_both(frame: np.ndarray, picture: np.ndarray, heads: Sequence[Head]) 
     """Return the probabilities of the people with these heads in a frame and in its picture, both (H, W, 3)."""
     old, new = masks = np.zeros((2, *frame.shape[:2]), np.float32)
     for head in heads:
-        face, eyes, scale = silhouette(head.points, old.shape), head.points[mesh.NOSE_BRIDGE, :2], head.pose.scale
+        face = silhouette(head.points, old.shape)
+        eyes = head.points[mesh.NOSE_BRIDGE, :2]
+        scale = head.pose.scale
         for total, image in zip(masks, (frame, picture), strict=True):
             mask = np.maximum(segment_person(image.astype(np.uint8), eyes, scale, thorough=True), face)
             np.maximum(total, mask * grown(connected_to(mask > 0.3, face > 0.5), EDGE * scale), out=total)

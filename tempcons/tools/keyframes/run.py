@@ -65,7 +65,8 @@ def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Paint
     files = _write_results(baked, footage)
     spans = tuple(baked.coverage.poor_spans())
     results = files["full"], files["filter"], files.get("layer")
-    next_frame, is_restyled = _write_next_frame(baked, footage), not baked.filter.needs_face
+    next_frame = _write_next_frame(baked, footage)
+    is_restyled = not baked.filter.needs_face
     return Painted(*results, baked.frame_ids, baked.left_out, baked.clip_only, spans, next_frame, is_restyled)
 
 
@@ -76,7 +77,8 @@ def _write_next_frame(baked: Baked, footage: Footage) -> Path | None:
     times = (footage.clip.timestamps_s[list(map(footage.position_of, span))] for span in spans)
     listed = first_few([f"{start:.1f}s to {end:.1f}s" for start, end in times])
     log.warning("paint: the keyframes don't cover %s, where the person looks too different, or more is in view", listed)
-    position, tracker = footage.position_of(frame_id), footage.tracker(each_scene=False)
+    position = footage.position_of(frame_id)
+    tracker = footage.tracker(each_scene=False)
     _, heads = next(islice(tracker(footage.frames()), position, None))
     frame = RgbBuffer(footage.clip.frames.take(position))
     PeopleRenderer(baked.for_clip, baked.by_person).render(frame_id, frame, heads, tracker.people)

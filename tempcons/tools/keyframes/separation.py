@@ -128,7 +128,8 @@ class Separation:
     @cached_property
     def change(self) -> np.ndarray:
         """The change of intensity (H, W) beyond what noise, blur and a shift by a pixel explain."""
-        (new, old), square = self._blurred(), np.ones((3, 3), np.uint8)
+        new, old = self._blurred()
+        square = np.ones((3, 3), np.uint8)
         contrast = cv2.min(*(cv2.morphologyEx(image, cv2.MORPH_GRADIENT, square) for image in (new, old)))
         difference = cv2.absdiff(new, old)
         largest = channel_max(difference)
@@ -153,7 +154,8 @@ class Separation:
     @cached_property
     def novelty(self) -> np.ndarray:
         """How far (H, W) one image's colour lies outside the other's nearby colours. A shifted edge doesn't count."""
-        images, nearby = self._blurred(), np.ones((int(NOVELTY_WIDTH * self.scale) | 1,) * 2)
+        images = self._blurred()
+        nearby = np.ones((int(NOVELTY_WIDTH * self.scale) | 1,) * 2)
         excess = (cv2.max(a - cv2.dilate(b, nearby), cv2.erode(b, nearby) - a) for a, b in (images, images[::-1]))
         return channel_max(cv2.max(*excess))
 
@@ -218,7 +220,8 @@ class Separation:
     @cached_property
     def regions(self) -> list[np.ndarray]:
         """The connected edits of the person that the mesh can't hold."""
-        changed, off_skin = self.changed & ~self.grown(self.background, EDGE), ~self.skin
+        changed = self.changed & ~self.grown(self.background, EDGE)
+        off_skin = ~self.skin
         for index in np.flatnonzero(self.covered):
             off_skin |= fill_polygon(self.points[(mesh.OUTER_LIPS, *mesh.OPENINGS[1:])[index]], off_skin.shape) > 0
         count, labels = cv2.connectedComponents(self.grown(self._closed(changed), MIN_WIDTH).view(np.uint8))
@@ -277,7 +280,8 @@ class Separation:
         solid |= ~connected_to(~solid, empty)
         is_known = was_empty & ~empty & ~self.grown(self.background, 2 * EDGE)
         behind = _filled(np.where(is_known[..., None], self.frame, picture), empty | is_known)
-        contrast, doubt = _filled(picture, solid) - behind, STRONG**2
+        contrast = _filled(picture, solid) - behind
+        doubt = STRONG**2
         mixed = (gray((picture - behind) * contrast) + doubt * ramp(new, PRIOR_RAMP)) / (gray(contrast**2) + doubt)
         # A colour that is no such mix, like a highlight, is the person's.
         unexplained = channel_max(np.abs(picture - behind - mixed.clip(0, 1)[..., None] * contrast))

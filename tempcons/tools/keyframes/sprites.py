@@ -123,10 +123,12 @@ def bake_sprites(
     to_head = cv2.invertAffineTransform(upright(load_template().pose_of(parts.points)))
     height = cv2.transform(pixel_grid(parts.face.shape), to_head)[..., 1]
     on_body = [_is_on_body(parts, region, height[region]) for region in parts.regions]
-    was_person, opacity = parts.old_person > LIKELY_PERSON, _opacity(parts)
+    was_person = parts.old_person > LIKELY_PERSON
+    opacity = _opacity(parts)
     uncovered = parts.grown(was_person & (parts.matte[0] < 0.5) & parts.changed & ~parts.background, -EDGE / 2)
     plate = cache(lambda: _clean_plate(parts, other_frames if parts.grown(uncovered, -EDGE).any() else ()))
-    sprites, lacking = [], keyframe.describe(parts.grown(uncovered, -EDGE / 2), "uncovered background")
+    sprites = []
+    lacking = keyframe.describe(parts.grown(uncovered, -EDGE / 2), "uncovered background")
     for is_body in set(on_body):
         regions = [region for region, flag in zip(parts.regions, on_body, strict=True) if flag == is_body]
         weight = parts.feathered(regions)
@@ -190,7 +192,8 @@ def _shows_through(parts: Separation) -> np.ndarray:
     """Return the frame's weight (H, W) along the edge of a wide edit, where the picture is a mix of the two."""
     solid = parts.grown(parts.grown(parts.change > STRONG, GAP), -2 * GAP)
     contrast = fill_holes(parts.picture, solid.astype(np.float32)) - parts.frame
-    change, distance = parts.picture - parts.frame, distance_to(solid) / parts.scale
+    change = parts.picture - parts.frame
+    distance = distance_to(solid) / parts.scale
     prior = 1 - ramp(distance, (0, 2 * GAP))  # decides where the edit has the frame's colour
     mixed = ((gray(change * contrast) + STRONG**2 * prior) / (gray(contrast**2) + STRONG**2)).clip(0, 1)
     is_mix = 1 - ramp(channel_max(np.abs(change - mixed[..., None] * contrast)), MIX_RAMP)
@@ -199,7 +202,8 @@ def _shows_through(parts: Separation) -> np.ndarray:
 
 def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray, soft: np.ndarray | None = None) -> Sprite:
     """Make a sprite from maps (H, W) in [0, 1]. Where it is ``soft``, it keeps the edit's shadow but no detail."""
-    parts, box = keyframe.separation, Viewport.around(np.argwhere(weight > 0)[:, ::-1], weight.shape, 3)
+    parts = keyframe.separation
+    box = Viewport.around(np.argwhere(weight > 0)[:, ::-1], weight.shape, 3)
     alpha, behind = (image[box.slices] for image in parts.matte)
     picture = parts.picture[box.slices]
     frame = parts.frame[box.slices]
@@ -211,7 +215,8 @@ def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray, soft: 
     film = film * (1 - lips[..., :1]) + lips[..., 1:] * [0, 0, 0, 1]
     film = (film * weight[box.slices][..., None]).astype(np.float32)
     if soft is not None:
-        soft, sigma = cv2.merge([soft[box.slices]] * 4), WINDOW * parts.scale
+        soft = cv2.merge([soft[box.slices]] * 4)
+        sigma = WINDOW * parts.scale
         film += soft * (blur(film * soft, sigma) / (blur(soft, sigma) + 1e-3) - film)
     film, corner = _rounded_off(film, parts.scale)
     light = keyframe.head.light
@@ -249,7 +254,8 @@ def _removal(parts: Separation, replaced: np.ndarray, uncovered: np.ndarray) -> 
     outline = was_person & ~parts.grown(was_person, -EDGE)
     # Where the outline lies deep under the edit, the edit hides it in other frames too.
     buried = outline & parts.grown(is_person, -BURIED_DEPTH)
-    to_replaced, to_kept = distance_to(replaced & outline & ~buried | uncovered), distance_to(kept | buried)
+    to_replaced = distance_to(replaced & outline & ~buried | uncovered)
+    to_kept = distance_to(kept | buried)
     zone = (to_replaced < to_kept) & (to_replaced < REMOVAL_REACH * parts.scale)
     zone &= parts.grown(parts.grown(zone, -ZONE_RADIUS), ZONE_REACH) | parts.grown(uncovered, UNCOVERED_REACH)
     return blur((zone & ~parts.grown(is_person, -GAP)).astype(np.float32), ZONE_FEATHER * parts.scale)

@@ -24,7 +24,8 @@ class Maker:
     """Fills a folder and counts how often it was asked to."""
 
     def __init__(self) -> None:
-        self.calls, self.found = 0, []
+        self.calls = 0
+        self.found = []
 
     def __call__(self, folder: Path) -> dict:
         self.calls += 1
@@ -54,11 +55,13 @@ def test_a_run_that_waits_for_another_says_so(tmp_path, caplog):
 
 
 def test_a_step_is_made_once(tmp_path):
-    make, cache = Maker(), Cache(tmp_path)
+    make = Maker()
+    cache = Cache(tmp_path)
     folder = cache.get("step", DEPENDS, make)
     later = Cache(tmp_path)
     assert cache.get("step", DEPENDS, make) == later.get("step", DEPENDS, make) == folder
-    assert make.calls == 1 and cache.info(folder) == {"answer": 42}
+    assert make.calls == 1
+    assert cache.info(folder) == {"answer": 42}
     assert [record["reused"] for record in cache.records + later.records] == [False, True]
 
 
@@ -102,23 +105,28 @@ def test_a_damaged_step_is_done_again(
     if large:  # files that are read in places
         monkeypatch.setattr(module, "WHOLE_BYTES", 100)
         monkeypatch.setattr(module, "SAMPLE_BYTES", 200)
-    folder, again = Cache(tmp_path).get("step", DEPENDS, Maker()), Maker()
+    folder = Cache(tmp_path).get("step", DEPENDS, Maker())
+    again = Maker()
     harm(folder / file)
     assert Cache(tmp_path).get("step", DEPENDS, again) == folder
-    assert again.calls == is_found and again.found == []
+    assert again.calls == is_found
+    assert again.found == []
     if is_found:
         [warning] = [record.getMessage() for record in caplog.records if record.levelno == logging.WARNING]
-        assert warning.startswith(f"step: {file} in ") and "again" in warning
+        assert warning.startswith(f"step: {file} in ")
+        assert "again" in warning
     assert len((folder / "parts" / "frames.npy").read_bytes()) == 256 * 40
     Cache(tmp_path).get("step", DEPENDS, fail)
 
 
 @pytest.mark.parametrize("resumable", [False, True])
 def test_a_failed_step_leaves_nothing_that_is_trusted(tmp_path, resumable):
-    cache, again = Cache(tmp_path), Maker()
+    cache = Cache(tmp_path)
+    again = Maker()
     with pytest.raises(RuntimeError, match="stopped"):
         cache.get("step", DEPENDS, fail, resumable)
-    assert cache.records == [] and [path.suffix for path in tmp_path.glob("step/*/")] == [".partial"] * resumable
+    assert cache.records == []
+    assert [path.suffix for path in tmp_path.glob("step/*/")] == [".partial"] * resumable
     cache.get("step", DEPENDS, again, resumable)
     assert again.found == (["half.txt"] if resumable else [])
     assert not list(tmp_path.rglob("*.partial"))
@@ -134,7 +142,8 @@ def test_what_a_step_resumes_from_is_no_part_of_its_result(tmp_path, monkeypatch
         with pytest.raises(RuntimeError, match="stopped"):
             Cache(tmp_path).get("step", DEPENDS, make, resumable=True)
     folder = Cache(tmp_path).get("step", DEPENDS, make, resumable=True)
-    assert module.find_damage(folder) is None and not list(folder.rglob("checkpoint"))
+    assert module.find_damage(folder) is None
+    assert not list(folder.rglob("checkpoint"))
 
 
 def make_slowly(root: Path, killed: bool = False) -> None:
@@ -170,7 +179,8 @@ def test_a_killed_process_leaves_nothing_that_is_trusted_and_no_lock(tmp_path):
     assert run(process) == [-signal.SIGKILL]
     again = Maker()
     folder = Cache(tmp_path).get("step", DEPENDS, again)
-    assert again.calls == 1 and not (folder / "half.txt").exists()
+    assert again.calls == 1
+    assert not (folder / "half.txt").exists()
 
 
 def test_a_dry_run_makes_nothing(tmp_path):

@@ -36,7 +36,8 @@ def test_large_arrays_differ_by_one_value_their_shape_or_their_type():
 
 def test_a_network_is_known_by_its_weights_and_settings():
     generator = tiny_generator()
-    trained, resized = copy.deepcopy(generator), copy.deepcopy(generator)
+    trained = copy.deepcopy(generator)
+    resized = copy.deepcopy(generator)
     trained.conv1.conv.weight.view(-1)[7] += 1e-6
     resized.size = 16
     assert len({key(network) for network in (generator, trained, resized)}) == 3
@@ -46,7 +47,8 @@ def test_a_network_is_known_by_its_weights_and_settings():
 def test_stored_frames_are_known_by_their_pixels_and_not_by_their_file(tmp_path):
     pixels = np.random.default_rng(0).integers(0, 256, (4, 8, 8, 3), np.uint8)
     first, second = (store_frames(tmp_path / name, (4, 8, 8), [pixels]) for name in ("a.npy", "b.npy"))
-    assert key(first) == key(second) and key(first.select([0, 1])) != key(first.select([0, 2]))
+    assert key(first) == key(second)
+    assert key(first.select([0, 1])) != key(first.select([0, 2]))
     assert key(store_frames(tmp_path / "c.npy", (4, 8, 8), [pixels[::-1]])) != key(first)
 
 
@@ -112,7 +114,8 @@ def test_the_metrics_depend_on_the_source(tmp_path):
 
 @pytest.mark.parametrize("library", ["torch", "opencv-python-headless", "av"])
 def test_another_version_of_a_library_computes_a_stage_again(tmp_path, monkeypatch, library):
-    before, version = Cache(tmp_path).get("stage", {}, lambda folder: None), metadata.version
+    before = Cache(tmp_path).get("stage", {}, lambda folder: None)
+    version = metadata.version
     monkeypatch.setattr(metadata, "version", lambda name: "0.0" if name == library else version(name))
     monkeypatch.setattr("tempcons.base.cache.stages.installation_key", installation.installation_key.__wrapped__)
     assert Cache(tmp_path).get("stage", {}, lambda folder: None) != before
@@ -143,4 +146,5 @@ def test_no_two_classes_share_a_name():
     """A network's key has the names of its layers' classes, without their modules."""
     sources = [path.read_text("utf-8") for path in (ROOT / "tempcons").rglob("*.py") if path.parent.name != "compat"]
     names = Counter(re.findall(r"^class (\w+)", "".join(sources), re.MULTILINE))
-    assert names and [name for name, count in names.items() if count > 1] == []
+    assert names
+    assert [name for name, count in names.items() if count > 1] == []

@@ -55,7 +55,9 @@ def test_the_terms_of_a_sum_keep_the_callers_precision():
 
 
 def test_opencv_gets_its_threads_back_when_the_last_context_ends():
-    before, first, second = cv2.getNumThreads(), opencv_in_one_thread(), opencv_in_one_thread()
+    before = cv2.getNumThreads()
+    first = opencv_in_one_thread()
+    second = opencv_in_one_thread()
     first.__enter__()
     with second:
         first.__exit__(None, None, None)

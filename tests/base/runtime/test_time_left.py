@@ -33,7 +33,9 @@ EVENTS = [
 
 def follow(estimate: Estimate, events: Sequence[Event]) -> tuple[np.ndarray, np.ndarray]:
     """Return the estimated and the true time left in each second of a job."""
-    total, pending, left = int(events[-1].time_s), list(events), []
+    total = int(events[-1].time_s)
+    pending = list(events)
+    left = []
     for now in range(total):
         while pending[0].time_s <= now:
             estimate.observe(pending.pop(0))
@@ -67,7 +69,8 @@ def test_less_than_a_minute_is_not_shown_for_minutes():
 
 
 def test_durations_are_learned_from_finished_stages():
-    events, first = slowed(lambda second: 3.0), Estimate(INVERSION, 72, {})
+    events = slowed(lambda second: 3.0)
+    first = Estimate(INVERSION, 72, {})
     follow(first, events)
     left, truth = follow(Estimate(INVERSION, 72, first.measured_s), events)
     assert np.all(np.abs(left - truth) < 0.15 * len(left))

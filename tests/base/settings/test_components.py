@@ -121,7 +121,8 @@ def test_an_own_editor_brings_its_domain_and_keeps_arguments_with_old_names(lab)
 
 def test_an_own_inversion_is_cached_by_its_arguments_and_can_be_a_pivot(lab, tmp_path):
     write(tmp_path, {"lab/conf/inversion/mean.yaml": "{_target_: own.Mean, growth: 1}"})
-    aligned, context = small_clip(small_family())[1], small_context(tmp_path / "cache")
+    aligned = small_clip(small_family())[1]
+    context = small_context(tmp_path / "cache")
     one, two = (compose(lab, "inversion=mean", f"inversion.growth={value}").inversion for value in (1, 2))
     assert [method.invert(aligned, context).codes.unique().item() for method in (one, two, one)] == [1, 2, 1]
     assert len(context.cache.records) == 2
@@ -146,17 +147,20 @@ def test_the_source_of_a_loss_is_in_the_key_of_its_phase_only(lab, tmp_path):
     edit("factor.py", "FACTOR = 1\n"), edit("warped_l1.py", "import factor\n")
     first = keys()
     heavier = keys("losses.l1.weight=5")
-    assert heavier[0] == first[0] and heavier[1] != first[1]
+    assert heavier[0] == first[0]
+    assert heavier[1] != first[1]
     edit("factor.py", "FACTOR = 2\n")
     assert keys() == first, "the old code still runs"
     importlib.reload(sys.modules["warped_l1"])
-    assert keys()[0] == first[0] and keys()[1] != first[1]
+    assert keys()[0] == first[0]
+    assert keys()[1] != first[1]
 
 
 def test_a_family_that_extends_the_official_one_keeps_pivotal_tuning(lab, tmp_path):
     write(tmp_path, {"lab/conf/family/mine.yaml": "defaults: [ffhq]\ngenerator: stylegan2-ada-ffhq"})
     inversion = compose(lab, "family=mine", "inversion=pti", "inversion.pivotal.lr=0.5").inversion
-    assert isinstance(inversion, PTI) and inversion.pivotal.lr == 0.5
+    assert isinstance(inversion, PTI)
+    assert inversion.pivotal.lr == 0.5
 
 
 OLD_FILES = {
@@ -179,9 +183,11 @@ OLD_FILES = {
 def test_files_with_kinds_and_tables_still_work(lab, tmp_path):
     write(tmp_path / "lab" / "conf", OLD_FILES)
     smirk = compose(lab, "edit=smirk", "recipe=old", "inversion=old", "family=old")
-    assert smirk.edit.editor == Direction(weights="smile", rows=[1], strength=2) and smirk.edit.total_strength == 2
+    assert smirk.edit.editor == Direction(weights="smile", rows=[1], strength=2)
+    assert smirk.edit.total_strength == 2
     assert (smirk.recipe.alpha, smirk.recipe.phase1.lr, smirk.recipe.phase2.epochs) == (0.3, 0.7, 6)
-    assert isinstance(smirk.inversion, Projection) and smirk.inversion.projection.steps == 7
+    assert isinstance(smirk.inversion, Projection)
+    assert smirk.inversion.projection.steps == 7
     assert [load_flow(flow)[0].name[:3] for flow in smirk.family.flows] == ["dis", "dis", "far"]
     ink = compose(lab, "edit=ink", "recipe=old")
     assert ink.edit.editor == Style(weights="nada_sketch")

@@ -26,7 +26,8 @@ def test_a_hint_names_what_was_meant(setting, hint):
 @pytest.mark.parametrize("part", ["job", "hydra"])
 def test_settings_are_printed(part, capsys):
     ended = train(["--cfg", part], capsys)
-    assert ended.code == 0 and ("lambda_r: 20.0" if part == "job" else "launcher:") in ended.out
+    assert ended.code == 0
+    assert ("lambda_r: 20.0" if part == "job" else "launcher:") in ended.out
 
 
 @pytest.mark.parametrize(

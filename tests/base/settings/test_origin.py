@@ -40,7 +40,8 @@ def test_every_value_of_another_budget_can_be_set(has_gpu, option):
 @pytest.mark.parametrize(("edit", "other"), [(STYLE_STACK, "in"), ("edit=[smile,beard]", "out")])
 def test_every_value_of_the_other_domain_can_be_set(edit, other):
     settings = edit, "family.calibration=null"
-    own, wanted = values_of("domain", *settings), values_of("domain", *settings, f"domain={other}")
+    own = values_of("domain", *settings)
+    wanted = values_of("domain", *settings, f"domain={other}")
     wanted = {name: value for name, value in wanted.items() if name in own}
     assert sum(own[name] != value for name, value in wanted.items()) >= 18
     assert values_of("domain", *settings, *as_overrides(wanted)) == own | wanted
@@ -50,7 +51,8 @@ def test_the_other_values_follow_the_device_and_the_editor(has_gpu):
     settings = STYLE_STACK, "budget.out.phase2.steps=80", "domain.tempcons.lambda_photo=40"
     automatic = compose(*settings)
     chosen = compose(*settings, "domain=out", f"budget={'thorough' if has_gpu else 'standard'}")
-    assert automatic == chosen and (chosen.recipe.phase2.steps, chosen.recipe.lambda_photo) == (80, 40)
+    assert automatic == chosen
+    assert (chosen.recipe.phase2.steps, chosen.recipe.lambda_photo) == (80, 40)
     assert compose("trainer=cpu").composed["budget"]["name"] == "standard"
 
 
@@ -71,7 +73,8 @@ def test_cfg_job_shows_what_this_machine_runs(has_gpu, capsys):
     shown = yaml.safe_load(train(["--cfg", "job", STYLE_STACK, "family.flow._target_=tempcons.DISFlow"], capsys).out)
     assert (shown["budget"]["name"], shown["phase2"]["steps"]) == (("thorough", 150) if has_gpu else ("standard", 80))
     assert shown["inversion"]["codes"]["steps"] == (120 if has_gpu else 26)
-    assert shown["family"]["flow"] == {"_target_": "tempcons.DISFlow", "size": None} and "hydra" not in shown
+    assert shown["family"]["flow"] == {"_target_": "tempcons.DISFlow", "size": None}
+    assert "hydra" not in shown
 
 
 def test_another_target_in_a_file_leaves_the_old_arguments_behind():
@@ -99,5 +102,6 @@ def other_flow(weights="mine"): pass
     write(tmp_path, {"replacing.py": code})
     monkeypatch.syspath_prepend(tmp_path)
     config = compose("inversion._target_=replacing.Derived", "family.flow._target_=replacing.other_flow")
-    assert config.inversion.codes == compose().inversion.codes and not config.family.flow.weights
+    assert config.inversion.codes == compose().inversion.codes
+    assert not config.family.flow.weights
     assert compose("family.flow._target_=tempcons.pretrained_raft").family.flow.weights == "flow"

@@ -48,7 +48,9 @@ def test_direct_edit_is_the_reference(measured):
     summary = measured["direct"].summary
     assert summary["distance"] == 0
     assert summary["motion"] == summary["sharpness"] == 1
-    assert summary["e_warp"] > 0 and summary["e_long"] > 0 and 0.7 < summary["motion_px"] < 1.3
+    assert summary["e_warp"] > 0
+    assert summary["e_long"] > 0
+    assert 0.7 < summary["motion_px"] < 1.3
 
 
 def test_noise_and_blur_are_detected(measured):
@@ -57,7 +59,8 @@ def test_noise_and_blur_are_detected(measured):
         assert clean[name] < 0.5 * direct[name], name
     assert clean["second_flow"][SECOND]["e_warp"] < 0.5 * direct["second_flow"][SECOND]["e_warp"]
     assert blurred["e_warp"] < direct["e_warp"]
-    assert blurred["sharpness"] < 0.3 and blurred["distance"] > 0
+    assert blurred["sharpness"] < 0.3
+    assert blurred["distance"] > 0
 
 
 def test_summary_is_the_mean_of_the_rows(measured):

@@ -44,7 +44,8 @@ def test_a_pixel_that_the_next_frame_covers_is_no_flicker():
 
 
 def test_lai2018_averages_over_channels():
-    a, b = torch.full((1, 3, 4, 6), -1.0), torch.full((1, 3, 4, 6), -1.0)
+    a = torch.full((1, 3, 4, 6), -1.0)
+    b = torch.full((1, 3, 4, 6), -1.0)
     b[:, 0] += 0.4
     flow, mask = still()
     torch.testing.assert_close(e_warp(a, b, flow, mask), torch.tensor([0.04]))
@@ -52,7 +53,8 @@ def test_lai2018_averages_over_channels():
 
 
 def test_pairs_without_a_visible_pixel_are_left_out():
-    a, b = noise(2), noise(2, seed=1)
+    a = noise(2)
+    b = noise(2, seed=1)
     flow, mask = still(2)
     mask[1] = 0
     metric = WarpError()
@@ -65,10 +67,12 @@ def test_pairs_without_a_visible_pixel_are_left_out():
 
 @pytest.mark.parametrize("measure", [e_warp, e_warp_lai2018])
 def test_mean_is_independent_of_batching(measure):
-    a, b = noise(4), noise(4, seed=1)
+    a = noise(4)
+    b = noise(4, seed=1)
     flow, mask = still(4)
     last = mask if measure is e_warp else flow
-    whole, parts = NanMean(measure), NanMean(measure)
+    whole = NanMean(measure)
+    parts = NanMean(measure)
     whole.update(a, b, flow, last)
     for part in (slice(0, 1), slice(1, 4)):
         parts.update(a[part], b[part], flow[part], last[part])
@@ -86,7 +90,8 @@ def test_motion_counts_only_visible_pixels():
 
 
 def test_bad_input_is_refused():
-    image, (flow, mask) = noise(1), still()
+    image = noise(1)
+    flow, mask = still()
     with pytest.raises(ValueError, match=r"a must lie in \[-1, 1\]"):
         e_warp(127 * image, image, flow, mask)
     with pytest.raises(ValueError, match="a must lie"):
@@ -103,7 +108,8 @@ def test_half_precision_does_not_overflow():
 
 
 def test_images_in_the_unit_range_get_a_warning_unless_the_range_is_given():
-    a, b = noise(1), noise(1, seed=1)
+    a = noise(1)
+    b = noise(1, seed=1)
     unit = (a + 1) / 2, (b + 1) / 2
     with pytest.warns(UserWarning, match=r"value_range=\(0, 1\)"):
         e_warp(*unit, *still())

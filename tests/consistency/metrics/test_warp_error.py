@@ -19,9 +19,11 @@ SOURCE, VIDEO = (to_images(pan(flicker, frames=4)) for flicker in (0, 2))
 def test_each_flow_finds_the_known_errors_in_a_model_of_half_precision(flow):
     model = torch.nn.ModuleList([WarpError(flow), WarpError(flow)]).half()
     with torch.autocast("cpu"):
-        own, along_source = model[0](VIDEO.half()), model[1](VIDEO.half(), SOURCE.half())
+        own = model[0](VIDEO.half())
+        along_source = model[1](VIDEO.half(), SOURCE.half())
     assert [own.item(), along_source.item()] == pytest.approx([3 * LAI_ERROR, LAI_ERROR], rel=0.04)
-    assert model[0].compute().dtype == torch.float32 and not model.state_dict()
+    assert model[0].compute().dtype == torch.float32
+    assert not model.state_dict()
 
 
 def test_it_agrees_with_the_table_of_a_run():
@@ -33,11 +35,13 @@ def test_it_agrees_with_the_table_of_a_run():
 
 def test_only_the_sources_flow_exposes_a_frozen_video():
     frozen = VIDEO[:1].expand_as(VIDEO)
-    assert WarpError()(frozen) == 0 and WarpError()(frozen, SOURCE) > 2 * LAI_ERROR
+    assert WarpError()(frozen) == 0
+    assert WarpError()(frozen, SOURCE) > 2 * LAI_ERROR
 
 
 def test_the_range_of_the_values_does_not_matter():
-    expected, unit = WarpError()(VIDEO), (VIDEO + 1) / 2
+    expected = WarpError()(VIDEO)
+    unit = (VIDEO + 1) / 2
     torch.testing.assert_close(WarpError(value_range=(0, 1))(unit), expected, rtol=1e-4, atol=0)
     torch.testing.assert_close(WarpError()((255 * unit).round().byte()), expected, rtol=1e-4, atol=0)
     for lowest in (0, -1e-4):
@@ -47,8 +51,10 @@ def test_the_range_of_the_values_does_not_matter():
 
 
 def test_videos_are_measured_as_people_have_them():
-    expected, unit = WarpError()(VIDEO, SOURCE).item(), (VIDEO + 1) / 2
-    overshooting, pixels = unit.clone(), pan(0, frames=4)
+    expected = WarpError()(VIDEO, SOURCE).item()
+    unit = (VIDEO + 1) / 2
+    overshooting = unit.clone()
+    pixels = pan(0, frames=4)
     overshooting[0, 0, 0, 0] = 1.01
     for video in (overshooting, unit.permute(0, 2, 3, 1), unit.numpy(), pan(2, frames=4)[..., ::-1]):
         assert WarpError(value_range=(0, 1))(video, pixels).item() == pytest.approx(expected, rel=0.1)
@@ -69,7 +75,8 @@ def test_chunks_continue_a_video_until_a_reset(call):
         metric.reset()
         for chunk in (slice(0, 1), slice(1, 3), slice(3, 4)):
             getattr(metric, call)(VIDEO[chunk], SOURCE[chunk], continues=True)
-        assert metric.pairs.sum() == 3 and metric.compute().item() == pytest.approx(WarpError()(VIDEO, SOURCE).item())
+        assert metric.pairs.sum() == 3
+        assert metric.compute().item() == pytest.approx(WarpError()(VIDEO, SOURCE).item())
     with pytest.raises(ValueError, match="continues=False"):
         metric.update(VIDEO, continues=True)
 
@@ -110,7 +117,8 @@ def test_a_collection_keeps_metrics_apart_that_agree_on_the_first_video():
     for video in (VIDEO[..., :32, :32], VIDEO):
         metrics.update(video)
     values = metrics.compute()
-    assert values["whole"] != values["small"] == values["same"] and len(metrics.compute_groups) == 2
+    assert values["whole"] != values["small"] == values["same"]
+    assert len(metrics.compute_groups) == 2
 
 
 def test_under_nccl_the_states_are_gathered_on_the_gpu(monkeypatch):
@@ -124,7 +132,8 @@ def test_under_nccl_the_states_are_gathered_on_the_gpu(monkeypatch):
     with pretended_gpu():
         metric = WarpError(dist_sync_fn=gather)
         metric.update(VIDEO.cuda())
-        assert metric.compute().item() == pytest.approx(expected) and metric.device.type == "cuda"
+        assert metric.compute().item() == pytest.approx(expected)
+        assert metric.device.type == "cuda"
 
 
 def test_it_plots_its_results():

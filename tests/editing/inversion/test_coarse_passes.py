@@ -46,12 +46,11 @@ def test_the_full_run_continues_a_draft_and_ends_as_without_one(tmp_path, monkey
         steps.clear()
         return config.invert(aligned, small_context(tmp_path / folder, family), draft).codes, len(steps)
 
-    (_, early), (continued, rest), (alone, total) = (
-        codes_and_steps("a", True),
-        codes_and_steps("a"),
-        codes_and_steps("b"),
-    )
-    assert 0 < early < total / 2 and early + rest == total
+    _, early = codes_and_steps("a", True)
+    continued, rest = codes_and_steps("a")
+    alone, total = codes_and_steps("b")
+    assert 0 < early < total / 2
+    assert early + rest == total
     assert torch.equal(continued, alone)
 
 
@@ -67,13 +66,16 @@ def test_the_noise_of_a_long_clip_has_more_motion_components_and_resumes(tmp_pat
             raise KeyboardInterrupt
         return step(self, *args)
 
-    short, step = inverted("short"), LearnedNoise.training_step
+    short = inverted("short")
+    step = LearnedNoise.training_step
     monkeypatch.setattr(learned_noise, "MAX_FIT_FRAMES", 3)
     with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
         patch.setattr(LearnedNoise, "training_step", stop_after_coarse_pass)
         inverted("stopped")
-    resumed, long = inverted("stopped"), inverted("long")
-    assert same_state(resumed.generator, state_copy(long.generator)) and torch.equal(resumed.codes, long.codes)
+    resumed = inverted("stopped")
+    long = inverted("long")
+    assert same_state(resumed.generator, state_copy(long.generator))
+    assert torch.equal(resumed.codes, long.codes)
     components = [
         [len(noise) - 1 for noise in latents.generator.const_noises() if noise.shape[1] > 1]
         for latents in (short, long)

@@ -31,7 +31,8 @@ def render(family, codes, edit="eyeglasses", strength=0.0):
 @pytest.mark.parametrize(("edit", "attribute"), [("eyeglasses", "glasses"), ("beard", "beard")])
 def test_removable_attributes_are_detected(family, edit, attribute):
     bare, edited = (render(family, family.mean_code[None], edit, strength) for strength in (0, 1.25))
-    assert has_attribute(edited, attribute) and not has_attribute(bare, attribute)
+    assert has_attribute(edited, attribute)
+    assert not has_attribute(bare, attribute)
 
 
 def test_codes_start_with_glasses_where_the_frames_show_some(family):
@@ -43,7 +44,8 @@ def test_codes_start_with_glasses_where_the_frames_show_some(family):
 def test_codes_of_a_bare_face_cannot_rule_glasses_out(family):
     far = family.mean_code[None] - load_asset("directions").tensors["eyeglasses"]
     added, constraint = glasses_prior(render(family, far), family.encoder)
-    assert added == 0 and not has_attribute(render(family, far, strength=1.25), "glasses")
+    assert added == 0
+    assert not has_attribute(render(family, far, strength=1.25), "glasses")
     assert [has_attribute(render(family, constraint(far), strength=s), "glasses") for s in (0, 1.25)] == [False, True]
     torch.testing.assert_close(constraint(constraint(far)), constraint(far), atol=1e-3, rtol=0)
 

@@ -100,7 +100,8 @@ def stop_after(patch, last):
 def test_pivotal_tuning_resumes_and_reconstructs_the_clip(tmp_path, monkeypatch, family, aligned):
     """A run that is stopped after an epoch of ten steps ends like an uninterrupted one."""
     monkeypatch.setattr(frame_data, "EPOCH_STEPS", 10)
-    before, epochs = state_copy(family.generator), []
+    before = state_copy(family.generator)
+    epochs = []
 
     def second(trainer: Any, module: Any) -> bool:
         epochs.append(trainer.current_epoch)
@@ -111,12 +112,14 @@ def test_pivotal_tuning_resumes_and_reconstructs_the_clip(tmp_path, monkeypatch,
         with pytest.raises(KeyboardInterrupt):
             inverted(tmp_path / "stopped", family, aligned, "pti", PIVOTAL)
         resumed = inverted(tmp_path / "stopped", family, aligned, "pti", PIVOTAL)
-    assert epochs == list(range(len(epochs))) and len(epochs) > 3
+    assert epochs == list(range(len(epochs)))
+    assert len(epochs) > 3
     unbroken = inverted(tmp_path / "unbroken", family, aligned, "pti", PIVOTAL)
     assert same_state(resumed.generator, state_copy(unbroken.generator))
     assert same_state(family.generator, before)
     plain = inverted(tmp_path, family, aligned, "encoder")
-    assert torch.equal(resumed.codes, plain.codes) and error(resumed, aligned) < 0.6 * error(plain, aligned)
+    assert torch.equal(resumed.codes, plain.codes)
+    assert error(resumed, aligned) < 0.6 * error(plain, aligned)
 
 
 def test_pivotal_tuning_keeps_the_noise_maps_that_its_pivot_has_fitted(tmp_path, family, aligned):
@@ -132,7 +135,8 @@ def test_joint_codes_reconstruct_the_clip_better_than_the_encoder(tmp_path, fami
     assert error(latents, aligned) < 0.7 * error(plain, aligned)
     assert same_state(latents.generator, state_copy(family.generator))
     moving = (latents.codes - latents.codes.mean(0)).abs().amax((0, 2))
-    assert (moving[: JOINT.moving_rows] > 1e-3).all() and (moving[JOINT.moving_rows :] < 1e-5).all()
+    assert (moving[: JOINT.moving_rows] > 1e-3).all()
+    assert (moving[JOINT.moving_rows :] < 1e-5).all()
 
 
 def test_a_long_clip_is_fitted_to_its_most_diverse_frames(tmp_path, monkeypatch, family, aligned):
@@ -153,7 +157,8 @@ def test_typical_codes_are_a_unit_ball(family):
     codes = family.generator.sample_codes(4000, torch.Generator().manual_seed(1))[:, 0]
     typical = WhitenedLatentSpace(codes)
     coordinates = typical.whiten(codes)
-    assert coordinates.mean().abs() < 0.01 and 0.5 < coordinates.std() < 1.05
+    assert coordinates.mean().abs() < 0.01
+    assert 0.5 < coordinates.std() < 1.05
     torch.testing.assert_close(typical(coordinates), codes, atol=1e-3, rtol=1e-3)
 
 
@@ -170,9 +175,12 @@ def test_only_noise_is_fitted_and_the_finest_last(tmp_path, monkeypatch, family,
     resumed = inverted(tmp_path / "stopped", family, aligned, "joint", noise=longer)
     unbroken = inverted(tmp_path / "unbroken", family, aligned, "joint", noise=longer)
     assert same_state(resumed.generator, state_copy(unbroken.generator))
-    before, after = short.generator.state_dict(), unbroken.generator.state_dict()
+    before = short.generator.state_dict()
+    after = unbroken.generator.state_dict()
     changed = [name for name in before if not torch.equal(before[name], after[name])]
-    assert "noises.noise_4" in changed and all("noise" in name for name in changed) and len(changed) == 2
+    assert "noises.noise_4" in changed
+    assert all("noise" in name for name in changed)
+    assert len(changed) == 2
     assert error(unbroken, aligned) < 0.95 * error(short, aligned)
     with pytest.raises(ConfigError, match=r"finest_size = 8; choose from \[8, 16\], each at most once"):
         inverted(tmp_path, family, aligned, "joint", noise=replace(longer, finest_size=8))
@@ -213,10 +221,8 @@ def test_resumed_codes_equal_uninterrupted_ones(tmp_path, monkeypatch, family, a
 
 
 def test_gradients_are_divided_by_the_second_moment_of_the_latest():
-    preconditioner, gradients = (
-        Preconditioner(WhitenedLatentSpace(torch.randn(99, 6)), 2, memory=4),
-        torch.randn(7, 2, 6),
-    )
+    preconditioner = Preconditioner(WhitenedLatentSpace(torch.randn(99, 6)), 2, memory=4)
+    gradients = torch.randn(7, 2, 6)
     for gradient in gradients:
         coordinates = torch.zeros(1, 2, 6, requires_grad=True)
         (preconditioner(coordinates) * gradient).sum().backward()
@@ -231,7 +237,9 @@ def test_a_faint_blink_has_a_component_next_to_a_noisy_background():
     frames[:, 20:60, 10:54] = 150
     frames[17, 29:32, 22:28] = 140
     _, eyes, mouth = motion_scores(Frames(frames), 3).abs().T
-    assert eyes.argmax() == 17 and eyes.max() > 0.9 and mouth.max() < 0.01
+    assert eyes.argmax() == 17
+    assert eyes.max() > 0.9
+    assert mouth.max() < 0.01
 
 
 def test_a_blink_is_sampled_more_often_than_the_frames_around_it():
@@ -244,7 +252,8 @@ def test_motion_rank_counts_components_of_similar_strength():
     scores = torch.eye(20)
     assert motion_rank(scores[:, :3]) == pytest.approx(3, abs=1e-3)
     assert motion_rank(scores[:, :3] * torch.tensor([1, 0.1, 0.1])) == pytest.approx(1.02, abs=1e-3)
-    assert motion_rank(scores) == MAX_MOTION_RANK and motion_rank(0 * scores) == 0
+    assert motion_rank(scores) == MAX_MOTION_RANK
+    assert motion_rank(0 * scores) == 0
 
 
 def test_the_length_factor_grows_with_the_clip_up_to_a_limit():

@@ -90,7 +90,8 @@ def test_every_edit_that_is_offered_for_a_raw_prompt_is_known():
 
 def test_apply_reads_sentences_too(caplog):
     caplog.set_level("INFO")
-    assert find_filter("change hair color to red, 8k").name == "hair:red" and "ignored: '8k'" in caplog.text
+    assert find_filter("change hair color to red, 8k").name == "hair:red"
+    assert "ignored: '8k'" in caplog.text
     assert find_filter("(green hair:1.2)").name == "green hair 120 percent"
     assert find_filter("hair: red, eyes: blue").name == "hair:red+eyes:blue"
     assert not is_filter_name("old holiday clips")

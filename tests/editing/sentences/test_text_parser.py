@@ -122,4 +122,5 @@ def test_effects_need_no_text_model():
 
 def test_a_text_is_a_filter_too():
     hair, lipstick = find_filter("light brown hair and more lipstick").layers
-    assert (hair.colour > parse_colour("brown", "hair")).all() and lipstick.coats == 1.5
+    assert (hair.colour > parse_colour("brown", "hair")).all()
+    assert lipstick.coats == 1.5

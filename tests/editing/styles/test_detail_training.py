@@ -69,7 +69,8 @@ def test_the_last_layers_learn_the_heads_image_and_leave_it_unchanged(base, tmp_
 
 def test_a_window_from_given_features_is_that_of_the_whole_network(base):
     generator, code = base
-    window, (features,) = (slice(200, 264), slice(0, 96)), generator.features(code, BEFORE_HEAD)
+    window = (slice(200, 264), slice(0, 96))
+    (features,) = generator.features(code, BEFORE_HEAD)
     whole, resumed = (generator.render_window(code, *window, 1024, start=start) for start in (None, features))
     torch.testing.assert_close(resumed, whole, atol=1e-4, rtol=0)
 

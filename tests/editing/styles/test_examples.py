@@ -39,7 +39,8 @@ BETWEEN_BROWS = 9  # a point of the mesh
 @pytest.fixture(scope="module")
 def photos():
     generator, mean = load_base(256)
-    codes, noisy = generator.sample_codes(4, torch.Generator().manual_seed(1), 0.5, mean), NoisyGenerator(generator)
+    codes = generator.sample_codes(4, torch.Generator().manual_seed(1), 0.5, mean)
+    noisy = NoisyGenerator(generator)
     return [AlignedPortrait.of(noisy.render(code[None])) for code in codes]
 
 
@@ -84,7 +85,8 @@ def mesh_error(first, second):
 def test_a_turned_picture_is_aligned_upright(photos, quarters, tmp_path):
     sheet = np.pad(photos[0].pixels, ((0, 40), (200, 0), (0, 0)), constant_values=255)
     upright, turned = aligned(tmp_path, a=sheet, b=np.rot90(sheet, quarters))
-    assert mesh_error(turned, upright) < 2 and abs(turned.image - upright.image).mean() < 0.02
+    assert mesh_error(turned, upright) < 2
+    assert abs(turned.image - upright.image).mean() < 0.02
 
 
 def test_a_sideways_drawing_is_aligned_upright(tmp_path):
@@ -99,14 +101,17 @@ def test_all_portraits_of_a_sheet_are_used(photos, tmp_path, caplog, rows):
     examples = aligned(tmp_path, sheet=sheet)
     centre = slice(180, 400), slice(160, 352)
     nearest = [np.argmin([abs(face.image - photo.image)[centre].mean() for photo in photos]) for face in examples]
-    assert sorted(nearest) == [0, 1, 2, 3] and len(set(examples.names)) == 4 and not warnings_of(caplog)
+    assert sorted(nearest) == [0, 1, 2, 3]
+    assert len(set(examples.names)) == 4
+    assert not warnings_of(caplog)
 
 
 def test_a_bystander_is_named_and_left_out(photos, tmp_path, caplog):
     picture = np.pad(photos[0].pixels, ((0, 0), (0, 200), (0, 0)))
     picture[:200, 512:] = resized_square(photos[1].pixels, 200)
     assert len(aligned(tmp_path, street=picture)) == 1
-    assert "street.png (the face 86% across" in warnings_of(caplog) and "much smaller" in warnings_of(caplog)
+    assert "street.png (the face 86% across" in warnings_of(caplog)
+    assert "much smaller" in warnings_of(caplog)
 
 
 def test_a_tiny_example_is_refused_alone_and_left_out_among_others(photos, tmp_path, caplog):
@@ -115,19 +120,22 @@ def test_a_tiny_example_is_refused_alone_and_left_out_among_others(photos, tmp_p
     for _ in range(2):  # then from the cache
         caplog.clear()
         assert aligned(tmp_path, large=photos[1].pixels).names == ["large.png"]
-        assert "icon.png has a small face" in warnings_of(caplog) and "left out" in warnings_of(caplog)
+        assert "icon.png has a small face" in warnings_of(caplog)
+        assert "left out" in warnings_of(caplog)
 
 
 @pytest.mark.parametrize(("sides", "cause"), [((128, 128), "has a small face"), ((48, 512), "is blurred")])
 def test_a_soft_example_is_used_with_a_warning(photos, tmp_path, caplog, sides, cause):
     assert len(aligned(tmp_path, soft=resized_square(resized_square(photos[0].pixels, sides[0]), sides[1]))) == 1
-    assert f"soft.png {cause}" in warnings_of(caplog) and "tempcons paint" in warnings_of(caplog)
+    assert f"soft.png {cause}" in warnings_of(caplog)
+    assert "tempcons paint" in warnings_of(caplog)
 
 
 def test_a_mesh_that_is_off_its_face_is_a_fault(photos):
     assert find_fault(photos[0], 125) is None
     fault = find_fault(replace(photos[0], points=photos[0].points + np.array([0, 15, 0])), 125)
-    assert "mesh doesn't fit" in fault.finding and not fault.is_usable
+    assert "mesh doesn't fit" in fault.finding
+    assert not fault.is_usable
 
 
 @pytest.mark.parametrize(("name", "cause"), [("anime.jpg", "mesh doesn't fit"), ("tiny.png", "small face")])
@@ -145,7 +153,9 @@ def test_good_examples_raise_no_alarm(tmp_path, caplog, name):
 
 @pytest.mark.parametrize("columns", [slice(100, 250), slice(100, 412)], ids=["one brow", "both brows"])
 def test_a_fringe_and_its_strands_stay_off_the_targets(photos, columns):
-    pixels, classes, blue = photos[0].pixels.copy(), photos[0].classes.copy(), (20, 40, 220)
+    pixels = photos[0].pixels.copy()
+    classes = photos[0].classes.copy()
+    blue = (20, 40, 220)
     pixels[60:215, columns] = blue
     classes[15:54, columns.start // 4 : columns.stop // 4] = np.eye(7)[1]
     cv2.line(pixels, (245, 210), (250, 245), blue, 4)  # a strand that the parser misses
@@ -161,7 +171,8 @@ def test_the_fringe_of_artwork_does_not_darken_the_forehead(photos, tmp_path, ca
     target, points = target_of(artwork(name, tmp_path), photos)
     x, y, _ = points[BETWEEN_BROWS].astype(int)
     forehead = blur(luma(target) / luma(photos[1].image), 1.5)[y - 25 : y + 5, x - 10 : x + 10]
-    assert forehead.min() > 0.7 and not warnings_of(caplog)
+    assert forehead.min() > 0.7
+    assert not warnings_of(caplog)
 
 
 def test_white_skin_with_red_lips_is_no_pencil_drawing_and_gives_no_cyan(photos):

@@ -16,7 +16,8 @@ from tempcons.editing.styles.training import StyleTraining
 
 pytestmark = pytest.mark.slow
 
-FRAMES, BLINK = 60, range(20, 26)
+FRAMES = 60
+BLINK = range(20, 26)
 
 
 @pytest.fixture(scope="module")
@@ -29,7 +30,8 @@ def base():
 @pytest.fixture(scope="module")
 def clip(base):
     """An inversion whose noise maps move, with one blink."""
-    generator, code = copy.deepcopy(base[0]), base[1]
+    generator = copy.deepcopy(base[0])
+    code = base[1]
     random = torch.Generator().manual_seed(0)
     for maps in generator.learn_noises(NOISE_SIZES[:2], changes=2):
         maps.data += 0.2 * torch.randn(maps.shape, generator=random)

@@ -89,7 +89,8 @@ def test_examples_without_a_face_are_named_also_from_the_cache(photos, tmp_path,
     for _ in range(2):
         caplog.clear()
         assert len(align_examples(folder, Cache(tmp_path))) == 1
-        assert "wall.jpg shows no face" in caplog.text and "broken.png can't be read" in caplog.text
+        assert "wall.jpg shows no face" in caplog.text
+        assert "broken.png can't be read" in caplog.text
 
 
 def test_the_frame_filter_follows_the_examples(photos):
@@ -113,7 +114,8 @@ def test_a_target_has_the_examples_marks_and_the_persons_tone_lips_and_blinks(ph
 
 def test_stylegan2_learns_its_targets(photos, tmp_path):
     generator = tiny_generator()
-    codes, before = tiny_codes(generator)[:1], {name: value.clone() for name, value in generator.state_dict().items()}
+    codes = tiny_codes(generator)[:1]
+    before = {name: value.clone() for name, value in generator.state_dict().items()}
     replace(photos[0], pixels=np.full_like(photos[0].pixels, 128)).save(tmp_path, 0)
     module = StyleTraining(generator, codes, PortraitFolder(tmp_path), tiny_lpips(), steps=6)
     error = generator.synthesis(codes).abs().mean()
@@ -125,7 +127,8 @@ def test_stylegan2_learns_its_targets(photos, tmp_path):
 
 @pytest.mark.parametrize("name", ["nada_pixar", "nada_disney_princess", "nada_elf", "nada_zombie"])
 def test_a_bundled_style_keeps_the_skin_tone_and_closes_its_eyes(base, photos, name):
-    generator, contrasts = NoisyGenerator(add_difference(base[0], load_asset(name), 1.0)), []
+    generator = NoisyGenerator(add_difference(base[0], load_asset(name), 1.0))
+    contrasts = []
     portraits = [AlignedPortrait.of(generator.render(code)) for code in base[1].split(1)]
     tones = [skin_tone(face.image, face.points).mean() for face in (portraits[0], photos[0])]
     assert tones[0] == pytest.approx(tones[1], rel=0.15)
@@ -147,9 +150,11 @@ def test_a_run_learns_a_style_and_leaves_a_file_that_gives_the_same_picture(phot
     style = learned.parent / "style.safetensors"
     assert read_style(style, "mobile").size == 1024
     steps = [step["step"] for step in json.loads((learned.parent / "manifest.json").read_bytes())["steps"]]
-    assert steps.count("style") == 2 and steps.index("style") < steps.index("codes") < steps.index("style_inverted")
+    assert steps.count("style") == 2
+    assert steps.index("style") < steps.index("codes") < steps.index("style_inverted")
     reused = tempcons.edit(photo, "nada_sketch", f"+edit.file={style}", *settings).video
     np.testing.assert_array_equal(Image.open(learned), Image.open(reused))
     assert Image.open(learned.parent / "style_preview.jpg").size == (640, 960)
     names = [record["name"] for record in json.loads((reused.parent / "manifest.json").read_bytes())["weights"]]
-    assert "style" in names and "nada_sketch" not in names
+    assert "style" in names
+    assert "nada_sketch" not in names

@@ -23,7 +23,8 @@ def test_weights_survive_being_stored_in_8_bits(tmp_path):
     kernel = torch.randn(128, 256, 1, 1) * torch.logspace(-2, 1, 128).view(-1, 1, 1, 1)
     save_style(path, {"kernel": kernel}, PENCIL, "mobile")
     style = read_style(path, "mobile")
-    assert style.frame_filter == PENCIL and path.stat().st_size < 1.1 * kernel.numel()
+    assert style.frame_filter == PENCIL
+    assert path.stat().st_size < 1.1 * kernel.numel()
     assert ((style.differences["kernel"] - kernel).std(1) < 0.015 * kernel.std(1)).all()
 
 
@@ -31,13 +32,15 @@ def test_weights_survive_being_stored_in_8_bits(tmp_path):
     ("kind", "weights"), [("generator", "nada_sketch"), ("checkpoint", "nada-sketch"), ("generator_examples", "")]
 )
 def test_a_file_replaces_the_weights_of_any_style(tmp_path, kind, weights):
-    path, family = tmp_path / "mine.safetensors", small_family()
+    path = tmp_path / "mine.safetensors"
+    family = small_family()
     save_style(path, {BIAS: torch.ones(1, 3, 1, 1)}, PENCIL, "mobile")
     config = one_edit(kind, weights, file=str(path), strength=0.5)
     edit = load_edit(config, family)
     generator = edit.apply(torch.zeros(1, 8, 16), family.generator)[1]
     torch.testing.assert_close(generator.state_dict()[BIAS], family.generator.state_dict()[BIAS] + 0.5)
-    assert [record["name"] for record in edit.files] == ["mine"] and edit.frame_filter == PENCIL
+    assert [record["name"] for record in edit.files] == ["mine"]
+    assert edit.frame_filter == PENCIL
     assert config.official_weights() == []
 
 
@@ -72,7 +75,9 @@ def test_a_file_of_format_1_is_for_256_px_and_fully_sharpened(tmp_path):
     header = {"format": 1, "family": "mobile", "frame_filter": {"smoothing": 0.1}}
     save_asset(tmp_path / "old.safetensors", {BIAS: torch.ones(1)}, STYLE_KIND, header)
     style = read_style(tmp_path / "old.safetensors", "mobile")
-    assert style.size == 256 and style.frame_filter and style.frame_filter.sharpening == FULL_SHARPENING
+    assert style.size == 256
+    assert style.frame_filter
+    assert style.frame_filter.sharpening == FULL_SHARPENING
 
 
 @pytest.mark.parametrize(
@@ -93,7 +98,8 @@ def test_a_file_is_rendered_at_the_size_that_it_was_trained_for(tmp_path, caplog
 
 
 def test_a_style_of_another_generator_is_refused(tmp_path):
-    path, family = tmp_path / "mine.safetensors", small_family()
+    path = tmp_path / "mine.safetensors"
+    family = small_family()
     save_style(path, {BIAS: torch.ones(7)}, PENCIL, "mobile")
     with pytest.raises(WeightsError, match=BIAS):
         load_edit(one_edit("generator", file=str(path)), family).apply(torch.zeros(1, 8, 16), family.generator)

@@ -13,7 +13,8 @@ from tempcons.networks.training.muon import MOMENTUM, RMS, Muon, is_kernel, orth
 def test_singular_values_are_close_to_1(shape):
     u, _, v = torch.linalg.svd(torch.randn(shape), full_matrices=False)
     spectrum = u.T @ orthogonalise(u @ torch.diag(torch.logspace(0, -1, min(shape))) @ v) @ v.T
-    assert spectrum.diagonal().min() > 0.6 and spectrum.diagonal().max() < 1.3
+    assert spectrum.diagonal().min() > 0.6
+    assert spectrum.diagonal().max() < 1.3
     assert (spectrum - torch.diag(spectrum.diagonal())).abs().max() < 1e-4
     assert not orthogonalise(torch.zeros(shape)).any()
 
@@ -45,7 +46,8 @@ def test_parameters_other_than_kernels_use_adam(kernel_lr):
     run_steps(ours, optimiser, 3)
     run_steps(theirs, torch.optim.Adam(theirs, lr=1e-2), 3)
     assert torch.equal(ours[0], theirs[0]) == (kernel_lr is None)
-    assert torch.equal(ours[1], theirs[1]) and torch.equal(ours[2], theirs[2])
+    assert torch.equal(ours[1], theirs[1])
+    assert torch.equal(ours[2], theirs[2])
 
 
 def test_step_size_and_momentum_buffer():
@@ -63,7 +65,8 @@ def kernels(generator: nn.Module) -> set[str]:
 
 def test_kernels_mix_channels_and_are_not_too_large():
     with torch.device("meta"):
-        stylegan2, mobile = Generator(1024), MobileStyleGAN()
+        stylegan2 = Generator(1024)
+        mobile = MobileStyleGAN()
     assert kernels(stylegan2) == {f"convs.{i}.conv.weight" for i in range(10, 16)}  # from 256 px on
     parts = [*(f"blocks.{i}" for i in range(7)), "head"]
     assert kernels(mobile) == {f"{part}.conv{j}.weight" for part in parts for j in (1, 2)}

@@ -63,7 +63,8 @@ def test_only_a_job_of_a_sweep_resumes_a_run(monkeypatch, tmp_path):
     assert (single.id, single.resume) == (None, None)
     begin_attempt(tmp_path, "code")
     job = start(tmp_path)
-    assert job.id and job.resume == "allow"
+    assert job.id
+    assert job.resume == "allow"
 
 
 def test_each_change_of_the_code_starts_another_run(tmp_path):
@@ -71,7 +72,8 @@ def test_each_change_of_the_code_starts_another_run(tmp_path):
     for code in ("old", "old", "new", "old"):
         begin_attempt(tmp_path, code)
         ids.append(job_run_id(tmp_path))
-    assert ids[0] == ids[1] and len(set(ids)) == 3
+    assert ids[0] == ids[1]
+    assert len(set(ids)) == 3
     (tmp_path / JOB_FILE).write_text("{", encoding="utf-8")
     begin_attempt(tmp_path, "old")
     assert job_run_id(tmp_path) not in (None, *ids)

@@ -8,13 +8,15 @@ from tempcons.networks.training import losses
 
 
 def test_nearby_codes_lie_at_the_distance():
-    codes, sampled = torch.zeros(1, 2, 2), torch.tensor([[[3.0, 0.0], [0.0, 4.0]]])
+    codes = torch.zeros(1, 2, 2)
+    sampled = torch.tensor([[[3.0, 0.0], [0.0, 4.0]]])
     moved = losses.nearby_codes(codes, sampled, distance=10)
     assert moved.flatten().tolist() == pytest.approx([6, 0, 0, 8])
 
 
 def test_local_regularisation_loss():
-    old, new = torch.zeros(2, 3, 4, 4), torch.full((2, 3, 4, 4), 0.5)
+    old = torch.zeros(2, 3, 4, 4)
+    new = torch.full((2, 3, 4, 4), 0.5)
     loss = losses.local_regularisation_loss(torch.tensor([0.2, 0.4]), old, new)
     assert loss.item() == pytest.approx(0.1 * (0.3 + 0.25))
 
@@ -38,17 +40,20 @@ def test_gradients_are_finite_where_nothing_differs():
     losses.sharpness_loss(images, torch.rand(1, 3, 18, 18)).backward()
     codes = torch.zeros(1, 2, 2, requires_grad=True)
     losses.nearby_codes(codes, codes.detach(), 1.0).sum().backward()
-    assert gradient(images).isfinite().all() and gradient(codes).isfinite().all()
+    assert gradient(images).isfinite().all()
+    assert gradient(codes).isfinite().all()
 
 
 def test_checkerboard_does_not_count_as_detail():
-    sharp, flat = torch.rand(1, 3, 18, 18), torch.zeros(1, 3, 18, 18)
+    sharp = torch.rand(1, 3, 18, 18)
+    flat = torch.zeros(1, 3, 18, 18)
     stripes = torch.arange(18) % 2 - 0.5
     for grid in (stripes, stripes[:, None], 2 * stripes * stripes[:, None]):
         assert losses.sharpness_loss(flat + grid, sharp).item() == pytest.approx(1, abs=1e-3)
 
 
 def test_a_repeating_pattern_makes_up_for_no_lost_detail():
-    textured, axis = 0.1 * torch.randn(1, 3, 99, 99), torch.arange(99)
+    textured = 0.1 * torch.randn(1, 3, 99, 99)
+    axis = torch.arange(99)
     hatched = 0.07 * torch.sin(torch.pi / 2 * (axis + axis[:, None]) + 0.5).expand(1, 3, -1, -1)
     assert losses.sharpness_loss(hatched, textured) < 0.5 < 0.75 < losses.sharpness_loss(hatched, textured, period=4)

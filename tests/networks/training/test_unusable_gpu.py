@@ -17,7 +17,8 @@ from tempcons.networks.device import pick_device
 from tempcons.networks.training import gpu
 
 pytestmark = pytest.mark.skipif(os.name == "nt", reason="the fake nvidia-smi is a shell script")
-AUTO, FAMILY = replace(CPU, accelerator="auto"), SimpleNamespace(name="mobile", needs_gpu=False)
+AUTO = replace(CPU, accelerator="auto")
+FAMILY = SimpleNamespace(name="mobile", needs_gpu=False)
 MISMATCH = "Failed to initialize NVML: Driver/library version mismatch"
 
 
@@ -66,7 +67,8 @@ def test_the_warning_says_what_helps(machine, caplog, cuda, answer, ending):
     machine(cuda, answer)
     assert pick_device(AUTO, FAMILY).type == "cpu"
     [record] = own_records(caplog)
-    assert record.levelname == "WARNING" and record.message.endswith(ending)
+    assert record.levelname == "WARNING"
+    assert record.message.endswith(ending)
 
 
 @pytest.mark.parametrize("device", [{"vendor": "0x8086"}, {"kind": "0x040300"}])

@@ -48,7 +48,8 @@ def test_tensors_and_settings_come_back(tmp_path):
     tensors = {"a": torch.randn(3), "n": torch.tensor([1, 2])}
     save_asset(tmp_path / "x.safetensors", tensors, "mapper", {"rows": 4})
     asset = read_asset(tmp_path / "x.safetensors", "mapper")
-    assert asset.config == {"rows": 4} and asset.tensors["a"].dtype == torch.float32
+    assert asset.config == {"rows": 4}
+    assert asset.tensors["a"].dtype == torch.float32
     torch.testing.assert_close(asset.tensors["a"], tensors["a"], rtol=1e-3, atol=1e-3)
     save_state(tmp_path / "run.safetensors", tensors, {})
     assert torch.equal(load_state(tmp_path / "run.safetensors")[0]["a"], tensors["a"])

@@ -57,7 +57,8 @@ def site(tmp_path: Path) -> Iterator[Site]:
                 self.send_header("Location", self.path.removeprefix("/resolve"))
                 return self.end_headers()
             served.asked.append(f"{self.path} {self.headers['Range']}")
-            data, fault = served.files.get(self.path), served.faults.get(self.path)
+            data = served.files.get(self.path)
+            fault = served.faults.get(self.path)
             if data is None:
                 return self.send_error(404)
             found = re.fullmatch(r"bytes=(\d+)-", self.headers["Range"] or "")
@@ -172,7 +173,8 @@ def test_bad_answers_give_one_line_and_keep_nothing_bad(file, fault, words, host
     with pytest.raises(WeightsError, match=words) as caught:
         fetch(["g"])
     [_, line] = str(caught.value).splitlines()
-    assert line.startswith("  g: 127.0.0.1: ") and "weights fetch g=FILE" in line
+    assert line.startswith("  g: 127.0.0.1: ")
+    assert "weights fetch g=FILE" in line
     kept = [p.name for p in item.path.parent.iterdir()]
     assert kept == (["partial-g.pt"] if fault == "breaks off" else [])
     site.faults.clear()
@@ -222,7 +224,8 @@ def test_the_next_mirror_is_tried_and_one_failure_does_not_stop_the_others(site,
         add(entries, name, source, *([good] if name == "b" else []))
     with pytest.raises(WeightsError, match="1 of 3 files") as caught:
         fetch(names)
-    assert "\n  a: " in str(caught.value) and "\n  b: " not in str(caught.value)
+    assert "\n  a: " in str(caught.value)
+    assert "\n  b: " not in str(caught.value)
     assert [entries[name].path.exists() for name in names] == [False, True, True]
 
 
@@ -270,7 +273,8 @@ def test_a_local_file_is_checked_and_copied(site, entries, tmp_path):
         fetch([f"g={tmp_path / 'none.pt'}"])
     assert not item.path.exists()
     fetch([f"g={tmp_path / 'good.pt'}"])
-    assert item.path.exists() and (tmp_path / "good.pt").exists()
+    assert item.path.exists()
+    assert (tmp_path / "good.pt").exists()
 
 
 def write_wheel(folder: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
@@ -298,7 +302,8 @@ def test_one_file_is_extracted_from_a_package(entries, tmp_path, monkeypatch):
 
 
 def test_files_of_one_package_share_its_download(entries, tmp_path, monkeypatch):
-    wheel, asked = write_wheel(tmp_path, monkeypatch), list[str]()
+    wheel = write_wheel(tmp_path, monkeypatch)
+    asked = list[str]()
 
     def find_package(requirement, folder):
         asked.append(requirement)
@@ -307,7 +312,8 @@ def test_files_of_one_package_share_its_download(entries, tmp_path, monkeypatch)
     monkeypatch.setattr("tempcons.networks.weights.fetch.find_package", find_package)
     items = [add(entries, name, "pip:parcel==1.0#data/clip.mp4", kind=None, sha256="594cfd26") for name in "ab"]
     fetch(["a", "b"])
-    assert asked == ["parcel==1.0"] and [item.path.read_bytes() for item in items] == [b"frames"] * 2
+    assert asked == ["parcel==1.0"]
+    assert [item.path.read_bytes() for item in items] == [b"frames"] * 2
 
 
 def test_a_whole_wheel_is_stored_unchanged(entries, tmp_path, monkeypatch):
@@ -336,13 +342,15 @@ def test_a_source_package_is_read_and_not_run(entries, tmp_path, monkeypatch):
 def test_a_first_run_fetches_what_the_package_index_has(site, entries, monkeypatch, caplog):
     add(entries, "large", f"{site.address}/good.pt")
     fetch_packaged(["large"])
-    assert not site.asked and not caplog.text
+    assert not site.asked
+    assert not caplog.text
     add(entries, "small", "pip:parcel==1.0#clip.mp4", f"{site.address}/good.pt", when_needed=True)
     monkeypatch.setattr("tempcons.networks.weights.fetch.find_package", lambda *_: f"{site.address}/gone")
     fetch_packaged(["large", "small"])
     fetch_packaged(["large", "small"])
     assert caplog.text.count("first run: fetching") == 1
-    assert entries["small"].path.exists() and not entries["large"].path.exists()
+    assert entries["small"].path.exists()
+    assert not entries["large"].path.exists()
 
 
 def test_offline_mode_sends_no_request(site, entries, monkeypatch):
@@ -369,8 +377,10 @@ def test_missing_files_are_named_with_the_command_that_brings_them(entries, monk
 @pytest.mark.journey
 def test_each_subcommand_exits_with_its_outcome(site, entries, tmp_path, capsys):
     item = add(entries, "g", f"{site.address}/good.pt")
-    assert exit_code(command.main, ["fetch", "g"]) == 0 and item.path.exists()
-    assert exit_code(command.main, ["list"]) == 0 and "* g " in capsys.readouterr().out
+    assert exit_code(command.main, ["fetch", "g"]) == 0
+    assert item.path.exists()
+    assert exit_code(command.main, ["list"]) == 0
+    assert "* g " in capsys.readouterr().out
     assert exit_code(command.main, ["inspect", str(tmp_path / "good.pt")]) == 0
     assert "stylegan2 for 8 px" in capsys.readouterr().out
     assert exit_code(command.main, ["verify"]) == 0
@@ -385,7 +395,9 @@ def test_each_published_file_has_a_licence_and_a_check():
     listed = registry.entries()
     assert len({item.file for item in listed.values()}) == len(listed)
     for item in listed.values():
-        assert item.what and item.licence and item.page.startswith("https://")
+        assert item.what
+        assert item.licence
+        assert item.page.startswith("https://")
         assert item.kind in kinds or item.sha256
         assert all(re.match(r"https://|drive:[\w-]+|pip:[\w-]+==[\d.]+(#|$)", source) for source in item.sources)
         if item.kind in (layouts.GENERATOR, layouts.E4E, layouts.RESTYLE_PSP, layouts.MAPPER):
@@ -406,7 +418,8 @@ def test_of_alexnet_only_the_convolutions_are_kept(tmp_path, zipped):
     torch.save(state | {"classifier.1.weight": torch.zeros(4, 4)}, path, _use_new_zipfile_serialization=zipped)
     keep_convolutions(path)
     kept = load_file(path)
-    assert kept.keys() == state.keys() and all(torch.equal(kept[key], state[key]) for key in state)
+    assert kept.keys() == state.keys()
+    assert all(torch.equal(kept[key], state[key]) for key in state)
 
 
 @pytest.mark.parametrize("grid", [[], ["experiment=table3"]])

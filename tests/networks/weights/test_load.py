@@ -56,7 +56,8 @@ def test_nvidias_snapshot_gives_the_same_image(protocol, sizes, tmp_path, monkey
     mean = torch.randn(g.style_dim)
     loaded = load_generator(write_snapshot(tmp_path / "g.pkl", g, mean, protocol), sizes["size"])
     assert loaded.generator.conv_clamp == 256
-    assert loaded.latent_avg is not None and torch.equal(loaded.latent_avg, mean)
+    assert loaded.latent_avg is not None
+    assert torch.equal(loaded.latent_avg, mean)
     assert torch.equal(loaded.generator.synthesis(codes(g)), g.synthesis(codes(g)))
     z = torch.randn(2, g.z_dim)
     assert torch.equal(loaded.generator.mapping(z), g.mapping(z))
@@ -93,7 +94,8 @@ def test_generator_files_of_the_port(kind, tmp_path):
     g = tiny_generator(16)
     loaded = load_generator(port_file(kind, tmp_path / "g.pt", g), 16)
     if kind in ("port", "numpy"):
-        assert loaded.latent_avg is not None and (loaded.latent_avg == 0.5).all()
+        assert loaded.latent_avg is not None
+        assert (loaded.latent_avg == 0.5).all()
     assert {p.dtype for p in loaded.generator.parameters()} == {torch.float32}
     tolerance = 2e-2 if kind == "half" else 0.0
     images = loaded.generator.synthesis(codes(g))
@@ -158,7 +160,8 @@ def test_an_encoder_that_lacks_something_is_refused(changes, message, tmp_path):
 def test_a_mapper_without_one_level(tmp_path):
     g = tiny_generator(64)
     mapper = LevelsMapper(16, g.n_latent, ["course_mapping", "medium_mapping"])
-    state, opts = prefixed("mapper", mapper) | prefixed("decoder", g), argparse.Namespace(stylegan_size=64)
+    state = prefixed("mapper", mapper) | prefixed("decoder", g)
+    opts = argparse.Namespace(stylegan_size=64)
     torch.save({"state_dict": state, "opts": opts}, tmp_path / "m.pt")
     residual = load_mapper(tmp_path / "m.pt", g.n_latent)(codes(g))
     assert torch.equal(residual, mapper(codes(g)))
@@ -168,10 +171,12 @@ def test_a_mapper_without_one_level(tmp_path):
 
 
 def test_latent_transformer_and_raft(tmp_path):
-    network, raft = LatentTransformerNetwork(6, 16), raft_small(weights=None)
+    network = LatentTransformerNetwork(6, 16)
+    raft = raft_small(weights=None)
     torch.save(network.state_dict(), tmp_path / "tnet_15.pth.tar")
     torch.save(raft.state_dict(), tmp_path / "raft.pth")
-    w, amount = torch.randn(2, 6, 16), torch.tensor([1.0, -0.5])
+    w = torch.randn(2, 6, 16)
+    amount = torch.tensor([1.0, -0.5])
     assert torch.equal(load_latent_transformer(tmp_path / "tnet_15.pth.tar")(w, amount), network(w, amount))
     loaded = load_raft(tmp_path / "raft.pth").state_dict()
     assert all(torch.equal(loaded[key], value) for key, value in raft.state_dict().items())

@@ -29,7 +29,8 @@ class Call:
     """Pickles as a call of ``function`` with ``arguments``."""
 
     def __init__(self, function: Callable, *arguments: Any) -> None:
-        self.function, self.arguments = function, arguments
+        self.function = function
+        self.arguments = arguments
 
     def __reduce__(self) -> tuple:
         return self.function, self.arguments
@@ -151,7 +152,8 @@ def test_arrays_of_objects_are_not_unpickled(tmp_path, proof):
 
 
 def written(kind: str, folder: Path) -> Path:
-    g, mean = tiny_generator(8), torch.zeros(16)
+    g = tiny_generator(8)
+    mean = torch.zeros(16)
     if kind == "snapshot":
         return write_snapshot(folder / "whole.pkl", g, mean)
     if kind == "module":

@@ -14,16 +14,20 @@ def test_a_generator_comes_back_as_it_was(make, tmp_path):
     generator = make(seed=3)
     save_generator(tmp_path / "generator.safetensors", generator.requires_grad_(True).train())
     loaded = saved_generator(tmp_path / "generator.safetensors")
-    assert type(loaded) is type(generator) and loaded.config == generator.config
+    assert type(loaded) is type(generator)
+    assert loaded.config == generator.config
     assert same_state(loaded, generator.state_dict())
-    assert not loaded.training and not any(parameter.requires_grad for parameter in loaded.parameters())
+    assert not loaded.training
+    assert not any(parameter.requires_grad for parameter in loaded.parameters())
     codes = tiny_codes(generator)
     assert torch.equal(loaded.synthesis(codes), generator.synthesis(codes))
 
 
 @torch.no_grad()
 def test_only_the_changed_weights_of_a_tuned_generator_are_written(tmp_path):
-    base, tuned, path = tiny_mobile(seed=3), tiny_mobile(seed=3), tmp_path / "generator.safetensors"
+    base = tiny_mobile(seed=3)
+    tuned = tiny_mobile(seed=3)
+    path = tmp_path / "generator.safetensors"
     tuned.conv1.bias += 1
     save_generator(path, tuned, base)
     assert list(load_state(path)[0]) == ["conv1.bias"]
@@ -33,7 +37,8 @@ def test_only_the_changed_weights_of_a_tuned_generator_are_written(tmp_path):
 
 @pytest.mark.parametrize("frames", [1, 200])
 def test_only_the_varying_entries_of_codes_are_written_for_each_frame(frames, tmp_path):
-    random, path = torch.Generator().manual_seed(0), tmp_path / "codes.safetensors"
+    random = torch.Generator().manual_seed(0)
+    path = tmp_path / "codes.safetensors"
     codes = 10 * torch.randn(1, 18, 64, generator=random).repeat(frames, 1, 1)
     codes[:, :8] += 0.1 * torch.randn(frames, 8, 64, generator=random)
     save_codes(path, codes)

@@ -72,8 +72,11 @@ def test_scenes_are_processed_separately(tmp_path):
 
 
 def test_the_controls_get_the_warp_that_the_result_gets(tmp_path):
-    edited, context, recipe = tiny_edited(), small_context(tmp_path), tiny_recipe(residual_motion=True)
-    plain, warped = controls(edited, replace(recipe, residual_motion=False), context), controls(edited, recipe, context)
+    edited = tiny_edited()
+    context = small_context(tmp_path)
+    recipe = tiny_recipe(residual_motion=True)
+    plain = controls(edited, replace(recipe, residual_motion=False), context)
+    warped = controls(edited, recipe, context)
     assert warped.keys() == plain.keys() == {"smoothed_codes", "flow_warped_mean"}
     for name, frames in warped.items():
         before = plain[name]

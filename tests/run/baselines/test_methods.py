@@ -45,7 +45,8 @@ def test_a_video_prior_learns_the_edit_without_its_flicker(flickering, tmp_path)
     edited, clean = flickering
     config = DeepVideoPriorBaseline(epochs=20, lr=3e-3, lambda_perceptual=0, coarse_to_fine=False, width=4)
     result = run(config, tmp_path, edited)
-    assert len(result) == 4 and result.size == (18, 20)
+    assert len(result) == 4
+    assert result.size == (18, 20)
     images = result.images()
     assert (images - clean).abs().mean() < 0.5 * (edited.aligned.images() - clean).abs().mean()
     brightness = [frames.images().mean((1, 2, 3)).diff().abs().mean() for frames in (edited.frames, result)]
@@ -54,7 +55,8 @@ def test_a_video_prior_learns_the_edit_without_its_flicker(flickering, tmp_path)
 
 def test_a_video_prior_depends_on_settings_and_seed(tmp_path):
     short = DeepVideoPriorBaseline(epochs=2, lr=1e-4, lambda_perceptual=0, coarse_to_fine=True, width=2)
-    first, again = run(short, tmp_path / "a"), run(short, tmp_path / "b")
+    first = run(short, tmp_path / "a")
+    again = run(short, tmp_path / "b")
     assert np.array_equal(first.array, again.array)
     for other in (run(replace(short, width=3), tmp_path / "a"), run(short, tmp_path / "a", seed=1)):
         assert not np.array_equal(other.array, first.array)

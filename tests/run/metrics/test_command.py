@@ -66,8 +66,10 @@ def test_against_reference_and_input(clips, tmp_path, capsys):
     for column in ("e_warp", "e_long", "lpips", "sharpness", "motion", "lai2018"):
         assert column in output
     summary = json.loads((tmp_path / "out/metrics.json").read_text(encoding="utf-8"))["clean"]
-    assert 0 < summary["e_warp"] < 1e-3 and 0 < summary["e_warp_lai2018"] < 1e-3
-    assert summary["sharpness"] < 1 and summary["distance"] > 0
+    assert 0 < summary["e_warp"] < 1e-3
+    assert 0 < summary["e_warp_lai2018"] < 1e-3
+    assert summary["sharpness"] < 1
+    assert summary["distance"] > 0
     with (tmp_path / "out/per_frame.csv").open(encoding="utf-8") as file:
         assert [row["frame"] for row in csv.DictReader(file)] == [str(t) for t in range(FRAMES)]
 
@@ -77,7 +79,8 @@ def test_several_clips_have_a_mean(clips, capsys):
     assert "mean [95%]" in capsys.readouterr().out
     assert exit_code(command.main, [str(clips["clean"])] * 2) == 0
     output = capsys.readouterr().out
-    assert "1: clean" in output and "2: clean" in output
+    assert "1: clean" in output
+    assert "2: clean" in output
 
 
 def test_one_reference_serves_all_videos(clips, tmp_path):
@@ -93,14 +96,16 @@ def test_a_table_fits_the_terminal_and_a_column_has_the_same_decimals(capsys):
         rows = {f"video {row}": dict.fromkeys(columns, 0.5 if row else 0.0042) for row in range(count)}
         print_table("title", rows, columns)
         printed = capsys.readouterr().out
-        assert max(map(len, printed.splitlines())) <= 100 and all(name in printed for name in (*columns, *rows))
+        assert max(map(len, printed.splitlines())) <= 100
+        assert all(name in printed for name in (*columns, *rows))
         assert (printed.count("0.0042"), printed.count("0.5000")) == (12, 12 * (count - 1))
 
 
 def test_black_video_has_no_metrics(clips, capsys):
     assert exit_code(command.main, [str(clips["black"])]) == 0
     output = capsys.readouterr()
-    assert "0.00" not in output.out and "single colour" in output.err
+    assert "0.00" not in output.out
+    assert "single colour" in output.err
 
 
 @pytest.mark.parametrize(
@@ -122,7 +127,9 @@ def test_black_video_has_no_metrics(clips, capsys):
 def test_bad_input_is_one_line(clips, capsys, arguments, message):
     assert exit_code(command.main, [str(clips.get(argument, argument)) for argument in arguments]) == 1
     error = capsys.readouterr().err
-    assert error.startswith("error: ") and message in error and error.count("\n") == 1
+    assert error.startswith("error: ")
+    assert message in error
+    assert error.count("\n") == 1
 
 
 def test_interval_holds_the_mean_and_narrows_with_clips():
@@ -155,7 +162,8 @@ def measure(tmp_path, capsys):
 def test_a_cut_is_no_flicker_unless_the_user_says_that_there_is_none(measure):
     frames = np.concatenate([pan(frames=6) - 45, pan(frames=6, seed=1) + 45])
     metrics, warning = measure(frames)
-    assert metrics["e_warp"] < 0.5e-4 and "cut before frame 6" in warning
+    assert metrics["e_warp"] < 0.5e-4
+    assert "cut before frame 6" in warning
     assert measure(frames, "--cuts")[0]["e_warp"] > 50e-4
 
 
@@ -163,19 +171,22 @@ def test_a_jump_in_brightness_is_no_cut(measure):
     frames = pan() - 45
     frames[6:] += 90
     metrics, warning = measure(frames)
-    assert metrics["e_warp"] > 50e-4 and "frame 6 counts as flicker" in warning
+    assert metrics["e_warp"] > 50e-4
+    assert "frame 6 counts as flicker" in warning
 
 
 def test_e_long_is_not_measured_where_the_flow_cannot_follow(measure):
     metrics, warning = measure(pan(speed=14))
-    assert metrics["e_long"] is None and "e_long leaves out 2 of 2" in warning
+    assert metrics["e_long"] is None
+    assert "e_long leaves out 2 of 2" in warning
 
 
 def test_a_black_frame_is_left_out(measure):
     frames = pan(flicker=2)
     frames[0] = 0
     metrics, warning = measure(frames)
-    assert metrics["e_warp"] == pytest.approx(3 * LAI_ERROR, rel=0.04) and "left out: 0" in warning
+    assert metrics["e_warp"] == pytest.approx(3 * LAI_ERROR, rel=0.04)
+    assert "left out: 0" in warning
 
 
 def test_the_input_may_be_smaller(measure, tmp_path):
@@ -188,4 +199,6 @@ def test_each_video_of_a_folder_gets_a_row(tmp_path, capsys):
         write_video(tmp_path / name, moving(0, frames=2), VideoSettings(25))
     assert exit_code(command.main, [str(tmp_path), "--flow", "raft"]) == 0
     output = capsys.readouterr().out
-    assert "a.mp4" in output and "b.mp4" in output and "flow raft" in output
+    assert "a.mp4" in output
+    assert "b.mp4" in output
+    assert "flow raft" in output

@@ -31,7 +31,8 @@ def test_box_is_the_middle_of_the_crop():
 
 
 def test_only_the_face_counts():
-    source, result = frames(), frames()
+    source = frames()
+    result = frames()
     result[:, :, 60:] = 0
     assert measure(result) == measure(source)
 
@@ -67,7 +68,8 @@ def test_a_scene_that_begins_without_a_face_is_compared_with_itself():
 
 
 def test_e_long_detects_slow_drift():
-    still, fading = frames(), frames()
+    still = frames()
+    fading = frames()
     fading += np.arange(FRAMES, dtype=np.uint8)[:, None, None, None] * 3
     scores = measure(fading)
     assert scores["e_long"] > 10 * scores["e_warp"] > measure(still)["e_long"]

@@ -82,5 +82,6 @@ def test_a_copy_in_pytorchs_cache_is_used_if_it_has_the_published_hash(torch_cop
     item = replace(registry.entry(FACE_RECOGNITION), sha256=hash_file(torch_copy))
     monkeypatch.setitem(registry.entries(), FACE_RECOGNITION, item)
     assert is_downloaded()
-    published.classify, faces = False, torch.rand(1, 3, 160, 160)
+    published.classify = False
+    faces = torch.rand(1, 3, 160, 160)
     assert torch.allclose(load_face_network(CPU)(faces), published.eval()(faces), atol=1e-6)

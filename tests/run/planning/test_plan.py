@@ -16,7 +16,8 @@ pytestmark = pytest.mark.slow
 
 
 def planned(*settings, worn=(False, False, False)):
-    family, config = small_family(), parsed(*settings)
+    family = small_family()
+    config = parsed(*settings)
     aligned = small_clip(family)[1]
     geometry = geometry_of(replace(aligned, landmarks=np.stack([FACE] * len(aligned.frame_ids))), worn=worn)
     probe = SimpleNamespace(geometry=geometry, family=family, leaves_eyes_unchanged=lambda _: True)

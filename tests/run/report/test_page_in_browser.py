@@ -56,7 +56,8 @@ def test_opens_clean(browser, page, width, dark):
 def test_the_videos_come_first_and_the_figures_are_folded(browser, page):
     browser.open(page, 1280)
     shown = "[...document.querySelectorAll('%s')].filter(e => e.checkVisibility()).length"
-    assert browser.evaluate(shown % "video") == 3 and browser.evaluate(shown % ".wipe canvas") == 1
+    assert browser.evaluate(shown % "video") == 3
+    assert browser.evaluate(shown % ".wipe canvas") == 1
     assert browser.evaluate(shown % "table, pre, svg, .slice, .masks img") == 0
 
 
@@ -64,7 +65,8 @@ def test_plays_together_and_pauses_together(opened):
     opened.click("#play")
     opened.wait_for(f"{SHOWN} >= 3")
     times = opened.evaluate(TIMES)
-    assert len(times) == 6 and max(times) - min(times) < 2.5 / FPS
+    assert len(times) == 6
+    assert max(times) - min(times) < 2.5 / FPS
     opened.click("#play")
     assert opened.evaluate("[...document.querySelectorAll('video')].every(v => v.paused)")
     assert frames_shown(opened) == {opened.evaluate(SHOWN)}
@@ -84,7 +86,8 @@ def test_charts_and_slices_lead_to_their_frame(opened):
 
 
 def test_row_of_the_slices_is_dragged(opened):
-    line, last = opened.point(f"{ALIGNED} .row-line"), f"{ALIGNED} .slices figure:last-child canvas"
+    line = opened.point(f"{ALIGNED} .row-line")
+    last = f"{ALIGNED} .slices figure:last-child canvas"
     assert np.abs(pixel(opened, last, 5, 3) - tinted(120).array[3, HEIGHT // 2, 5]).max() < 40
     shown = opened.evaluate(f"document.querySelector('{ALIGNED} .screen').clientHeight")
     opened.drag(line, (line[0], line[1] - 10 * shown / HEIGHT))

@@ -74,12 +74,14 @@ def test_metrics_json_has_separate_controls_and_conditions(folder):
 def test_page_is_self_contained(html):
     elements = Elements(html)
     addresses = [attrs[key] for _, attrs in elements.elements for key in ("src", "href", "srcset") if key in attrs]
-    assert len(addresses) > 10 and all(address.startswith("data:") for address in addresses)
+    assert len(addresses) > 10
+    assert all(address.startswith("data:") for address in addresses)
     assert "default-src 'none'" in elements.all("meta")[1]["content"]
 
 
 def test_user_text_is_escaped(html):
-    assert "<script>window" not in html and "<img src=x" not in html
+    assert "<script>window" not in html
+    assert "<img src=x" not in html
     assert len(Elements(html).all("script")) == 1
 
 
@@ -91,7 +93,8 @@ def test_composited_videos_come_first(html):
 def test_page_without_composited_videos_and_masks(run, tmp_path):
     write_report(tmp_path, replace(run, full={}, masks={}))
     html = (tmp_path / "report.html").read_text(encoding="utf-8")
-    assert "How it was made" not in html and "Flow and masks" not in html
+    assert "How it was made" not in html
+    assert "Flow and masks" not in html
 
 
 def test_the_last_row_has_a_slice_too(run, tmp_path):
@@ -127,12 +130,14 @@ def test_slices_hold_every_row(tmp_path):
     ):
         video = Video.read(write_video(tmp_path / "video.mp4", frames, VideoSettings(25)))
         slices = Image.open(io.BytesIO(b64decode(video.slices.partition(",")[2])))
-        assert video.slice_size == size and slices.size == (rows * size[1], size[0])
+        assert video.slice_size == size
+        assert slices.size == (rows * size[1], size[0])
 
 
 def test_masks_have_a_column_each():
     with_difference, without = (draw_masks({1: pair_masks(d), 2: pair_masks(d)}) for d in (True, False))
-    assert with_difference.shape == (2 * 20 + 4, 5 * 20 + 4, 3) and without.shape == (
+    assert with_difference.shape == (2 * 20 + 4, 5 * 20 + 4, 3)
+    assert without.shape == (
         2 * 20 + 4,
         4 * 20 + 4,
         3,

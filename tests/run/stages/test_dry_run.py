@@ -32,11 +32,13 @@ def dry_run(tmp_path, monkeypatch, capsys):
 def test_it_downloads_nothing_and_names_what_a_run_would(dry_run, tmp_path, settings, further):
     ended = dry_run(*settings)
     names = set(re.findall(r"a run would download ([\w-]+):", ended.out))
-    assert ended.code == 0 and names >= {"mobilestylegan-ffhq", "demo-clip", "face-mesh", "face-detector", "alexnet"}
+    assert ended.code == 0
+    assert names >= {"mobilestylegan-ffhq", "demo-clip", "face-mesh", "face-detector", "alexnet"}
     assert {name for name in names if name.startswith(("siglip", "facenet"))} == further
     assert not (tmp_path / "downloads").exists()
 
 
 def test_files_that_a_run_does_not_fetch_are_still_an_error(dry_run):
     ended = dry_run("family=ffhq", "edit=eyeglasses")
-    assert ended.code == 1 and re.search("missing: .*stylegan2-ada-ffhq", ended.err)
+    assert ended.code == 1
+    assert re.search("missing: .*stylegan2-ada-ffhq", ended.err)

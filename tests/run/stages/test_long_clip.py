@@ -39,7 +39,9 @@ def test_all_frames_get_the_edit_of_the_reference_frames_and_the_filter_gives_th
     assert len(np.load(f"{crops}/frames.npy")) == 4
 
     stored = load_filter(run.folder / "filter.safetensors")
-    assert stored.name == "beard" and not stored.commercial_use and "mobilestylegan-ffhq" in stored.licences
+    assert stored.name == "beard"
+    assert not stored.commercial_use
+    assert "mobilestylegan-ffhq" in stored.licences
     [again] = tempcons.apply(run.folder, clip, f"output.root={tmp_path}", "from=0.06s", "fade=0")
     assert chin_difference(again.result, run.video).max() < 2.5
 
@@ -48,4 +50,5 @@ def test_an_edit_that_replaces_pixels_writes_no_filter(tmp_path, frames, caplog)
     clip = encode(tmp_path / "talk.mp4", frames[:2])
     with caplog.at_level(logging.INFO, "tempcons"):
         run = tempcons.edit(clip, *QUICK, f"output.cache={tmp_path / 'cache'}", edit="surprised", folder=tmp_path / "a")
-    assert "surprised can't be saved as a filter" in caplog.text and not (run.folder / "filter.safetensors").exists()
+    assert "surprised can't be saved as a filter" in caplog.text
+    assert not (run.folder / "filter.safetensors").exists()

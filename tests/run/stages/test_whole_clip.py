@@ -52,7 +52,8 @@ def with_blink(points, frames):
 
 
 def long_edit(count):
-    frames, scenes = Frames(np.zeros((count, 8, 8, 3), np.uint8)), (range(count),)
+    frames = Frames(np.zeros((count, 8, 8, 3), np.uint8))
+    scenes = (range(count),)
     fields = {"codes": torch.zeros(count, 1, 1), "frame_ids": np.arange(count), "frames": frames, "aligned": frames}
     return replace(tiny_edited("out"), **fields, scenes=scenes, windows=anchor_windows(scenes, None, None))
 
@@ -80,9 +81,11 @@ def test_a_frozen_video_has_neither_motion_nor_blinks(blinking):
 
 def test_half_the_motion_is_half_followed_and_a_clip_may_have_no_blink(talking):
     source = talking.aligned.frames
-    there_and_back, only_there = source.select([0, 4] + [0] * 7), source.select([0] + [4] * 8)
+    there_and_back = source.select([0, 4] + [0] * 7)
+    only_there = source.select([0] + [4] * 8)
     kept = kept_motion({"half": only_there}, there_and_back, talking, [(0, 1), (1, 2)])["half"]
-    assert kept["followed"] == pytest.approx(0.5, abs=0.1) and kept["blinks"] is None
+    assert kept["followed"] == pytest.approx(0.5, abs=0.1)
+    assert kept["blinks"] is None
 
 
 def test_the_default_anchor_is_no_blink_and_the_papers_is_the_middle(talking):
@@ -92,13 +95,16 @@ def test_the_default_anchor_is_no_blink_and_the_papers_is_the_middle(talking):
         config = compose(*settings)
         return with_anchors(long_edit(9), geometry, config.recipe, config).anchor
 
-    assert anchor() not in (3, 4, 5) and anchor("recipe=paper") == 4 and anchor("anchor=5") == 5
+    assert anchor() not in (3, 4, 5)
+    assert anchor("recipe=paper") == 4
+    assert anchor("anchor=5") == 5
 
 
 def test_a_long_clip_is_measured_on_a_sample_with_its_blink_unless_all_is_asked_for(talking):
     geometry = SimpleNamespace(points=with_blink(talking.points[:1].repeat(3000, 0), [1234]))
     sample = measured_indices(long_edit(3000), geometry, compose("edit=nada_sketch"))
-    assert len(sample) < 100 and {0, 1, 1234, 1499, 2998, 2999} <= set(sample)
+    assert len(sample) < 100
+    assert {0, 1, 1234, 1499, 2998, 2999} <= set(sample)
     for setting in "metrics=all", "phase=both":
         assert len(measured_indices(long_edit(3000), geometry, compose("edit=nada_sketch", setting))) == 3000
 
@@ -111,7 +117,8 @@ def test_the_delivered_video_is_measured_around_the_anchor(setting, frames, comp
     edited = long_edit(frames)
     steps = SimpleNamespace(edited=edited, person=SimpleNamespace(clip=SimpleNamespace(frame_ids=edited.frame_ids)))
     span = compared_range(steps, compose(setting).every_frame)
-    assert len(span) == compared and abs(span[compared // 2] - edited.anchor) <= 1
+    assert len(span) == compared
+    assert abs(span[compared // 2] - edited.anchor) <= 1
 
 
 def test_the_steps_that_see_the_face_meet_a_rare_blink():
@@ -123,4 +130,5 @@ def test_the_steps_that_see_the_face_meet_a_rare_blink():
         batches = AnchorPairDataModule(edited, edited.codes, rare_frames=rare_frames).train_dataloader()
         return [step for step, batch in zip(range(30), batches, strict=False) if 7 in batch["frame_ids"]]
 
-    assert len(blinks(False)) <= 1 and sum(step % 3 == 2 for step in blinks(True)) >= 4
+    assert len(blinks(False)) <= 1
+    assert sum(step % 3 == 2 for step in blinks(True)) >= 4

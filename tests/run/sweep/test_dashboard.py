@@ -39,7 +39,8 @@ def test_without_an_account(capsys, monkeypatch, tmp_path):
     monkeypatch.setenv("NETRC", str(tmp_path / "none"))
     with pytest.raises(SystemExit) as stopped:
         main(["dashboard", "me"])
-    assert stopped.value.code == 1 and "wandb login" in capsys.readouterr().err
+    assert stopped.value.code == 1
+    assert "wandb login" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(
@@ -51,4 +52,5 @@ def test_a_missing_extra_or_a_wrong_argument_is_one_error(arguments, remedy, cap
     with pytest.raises(SystemExit):
         main(arguments.split())
     error = capsys.readouterr().err
-    assert error.count("error:") == 1 and remedy in error
+    assert error.count("error:") == 1
+    assert remedy in error

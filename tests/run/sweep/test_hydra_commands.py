@@ -95,7 +95,9 @@ def test_a_sweep_of_any_form_runs_and_can_be_read(run, arguments, names, tmp_pat
 def test_what_cannot_run_is_one_error(arguments, message, tmp_path, capsys):
     (tmp_path / "config.yaml").write_text("seed: 5", encoding="utf-8")
     ended = train(arguments.split(), capsys, tmp_path)
-    assert ended.code == 1 and len(ended.errors) == 1 and message in ended.errors[0]
+    assert ended.code == 1
+    assert len(ended.errors) == 1
+    assert message in ended.errors[0]
 
 
 @pytest.mark.parametrize(
@@ -116,7 +118,8 @@ def test_saved_values_outlast_other_defaults_but_not_a_change(run, tmp_path):
     saved.lambda_r, saved.render.crf = 7.0, 20
     saved.domain.paper.phase2.lr = 8e-4  # as earlier releases saved it, without the calibration
     OmegaConf.save(saved, path)
-    [same], [paper] = run("repeat", "old", "edit.target=ink"), run("repeat", "old", "recipe=paper")
+    [same] = run("repeat", "old", "edit.target=ink")
+    [paper] = run("repeat", "old", "recipe=paper")
     assert (same.recipe.lambda_r, same.render.crf, same.edit.name, same.edit.target) == (7, 20, "nada_text", "ink")
     assert (paper.recipe.lambda_r, paper.recipe.phase2.lr, paper.render.crf) == (200, 1e-3, 20)
     assert [job.recipe.lambda_r for job in run("repeat", "old", "-m", "lambda_r=1,2")] == [1, 2]
@@ -131,7 +134,8 @@ def test_sweeps_of_earlier_releases_open_repeat_and_resume(run, release, tmp_pat
     assert "| lpips" in train(["sweep", "table", str(sweep)], capsys).out
     job = min(sweep.glob("*/config")).parent
     saved = OmegaConf.load(job / "config" / "config.yaml")
-    [again], [beard] = run("repeat", str(job)), run("repeat", str(job), "edit=beard")
+    [again] = run("repeat", str(job))
+    [beard] = run("repeat", str(job), "edit=beard")
     assert (again.edit.name, again.recipe.lambda_eps) == (saved.edit.name, saved.lambda_eps)
     assert (beard.edit.name, beard.recipe.lambda_r, beard.clip.num_frames) == ("beard", saved.lambda_r, 8)
     if release != "20c94c1":  # whole sweeps take long to compose, so only the oldest is run
@@ -146,7 +150,9 @@ def test_sweeps_of_earlier_releases_open_repeat_and_resume(run, release, tmp_pat
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 def test_a_job_whose_components_have_moved_is_repeated_without_consent(run):
     job = min((STORED / "604e33f" / "sweep").glob("*/config")).parent
-    [again], saved, today = run("repeat", str(job)), OmegaConf.load(job / "config" / "config.yaml"), parsed()
+    [again] = run("repeat", str(job))
+    saved = OmegaConf.load(job / "config" / "config.yaml")
+    today = parsed()
     assert saved.inversion._target_ != today.composed["inversion"]["_target_"]
     assert (again.inversion, again.family, again.recipe.alpha) == (today.inversion, today.family, saved.alpha)
 
@@ -177,7 +183,9 @@ def test_a_saved_run_runs_no_foreign_code_unasked(run, file, old, new, tmp_path,
     )
     for command in (["repeat", "old"], ["--config-path", "old/config"]):
         [error] = train(command, capsys, tmp_path).errors
-        assert "marker" in error and "add --allow-code" in error and not (tmp_path / "imported").exists()
+        assert "marker" in error
+        assert "add --allow-code" in error
+        assert not (tmp_path / "imported").exists()
 
 
 @pytest.mark.parametrize(("gpus", "is_told"), [("0,1,2,3", True), ("0", False)])

@@ -45,7 +45,8 @@ def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
     jobs = read_jobs(sweep)
     assert len(jobs) == 4
     for name, job in jobs.iterrows():
-        run, metrics = read_run(sweep / name), metrics_of(sweep / name)
+        run = read_run(sweep / name)
+        metrics = metrics_of(sweep / name)
         assert (run.info.display_name, run.info.run_group) == (f"lambda_r={job.lambda_r},alpha={job.alpha}", "s")
         for stage in ("direct", "phase1", "phase2", "moved"):
             assert run.summary[f"{stage}/e_warp"] == metrics[stage]["e_warp"]
@@ -73,27 +74,33 @@ def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
     figure = plot_training(read_curves(sweep, jobs), read_metrics(sweep), settings)
     assert [len(axes.lines) for axes in figure.axes] == [4, 4, 8, 8, 8, 8, 8]
     html = (sweep / "report.html").read_text(encoding="utf-8")
-    assert html.count("<picture>") == 3 and ">lpips<" in html and ">distance<" not in html
+    assert html.count("<picture>") == 3
+    assert ">lpips<" in html
+    assert ">distance<" not in html
 
 
 def test_the_last_line_after_the_crops_makes_the_whole_video(quick, tmp_path, capsys):
     ended = train([*quick, "metrics.controls=true", "metrics.gradients=true"], capsys, tmp_path)
-    assert "gradient of phase1: photo " in ended.out and "gradient of phase2: photo " in ended.out
+    assert "gradient of phase1: photo " in ended.out
+    assert "gradient of phase2: photo " in ended.out
     command = ended.out.splitlines()[-1].partition("python train.py ")[2]
     assert train(shlex.split(command), capsys, tmp_path).code == 0
     folder = tmp_path / "outputs" / "latest"
-    run, metrics = read_run(folder), metrics_of(folder)
+    run = read_run(folder)
+    metrics = metrics_of(folder)
     assert [run.summary[key] for key in dashboard.DELIVERED] == [
         row["e_warp"] for row in metrics["full_frames"].values()
     ]
     assert run.summary["smoothed_codes/e_warp"] == metrics["controls"]["smoothed_codes"]["e_warp"]
-    assert (folder / "full.mp4").exists() and "full" in run.history[-1]
+    assert (folder / "full.mp4").exists()
+    assert "full" in run.history[-1]
 
 
 def test_a_styles_curves_and_last_screen_show_the_result_after_the_motion_step(quick, tmp_path, capsys):
     ended = train([*quick, "edit=nada_zombie", "phase1.steps=1", "phase2.steps=2", "min_sharpness=0"], capsys, tmp_path)
     folder = tmp_path / "outputs" / "latest"
-    last, summary = pd.read_csv(folder / "curves.csv").iloc[-1], read_run(folder).summary
+    last = pd.read_csv(folder / "curves.csv").iloc[-1]
+    summary = read_run(folder).summary
     assert last["val/after_refit"] == 1
     for name in ("e_warp", "e_warp_lai2018", "lpips", "sharpness"):  # this clip is so short that all pairs are sampled
         assert last[f"val/{name}"] == pytest.approx(summary[name], rel=1e-4)
@@ -124,7 +131,8 @@ def test_variables_of_wandb_apply_unless_a_setting_is_given(quick, tmp_path, cap
     for name, value in {"PROJECT": "p", "ENTITY": "e", "NAME": "n", "RUN_GROUP": "g", "MODE": "disabled"}.items():
         monkeypatch.setenv(f"WANDB_{name}", value)
     latest, settings = tmp_path / "outputs" / "latest", [*quick, "phase=direct"]
-    assert train(settings, capsys, tmp_path).code == 0 and not (latest / "wandb").exists()
+    assert train(settings, capsys, tmp_path).code == 0
+    assert not (latest / "wandb").exists()
     for given, expected in (([], "peng"), (["logger.project=P", "logger.name=N"], "PeNg")):
         train([*settings, "logger.wandb=offline", "--lambda_r=7", "--anchor=None", *given], capsys, tmp_path)
         run = read_run(latest)

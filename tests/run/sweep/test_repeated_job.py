@@ -90,7 +90,8 @@ def test_online_a_job_adds_what_its_run_lacks(sweep, tmp_path, capsys, monkeypat
     interrupt(arguments, capsys, tmp_path)
     [rows] = server.values()
     del rows[-3:]
-    assert train(arguments, capsys, tmp_path).code == 0 and len(server) == 1
+    assert train(arguments, capsys, tmp_path).code == 0
+    assert len(server) == 1
     assert_each_point_once(rows)
 
 

@@ -72,7 +72,8 @@ def test_named_sweep_reports_the_jobs_of_its_latest_command(tmp_path: Path, monk
     monkeypatch.setattr(results, "planned_jobs", lambda folder: [("alpha=1", "logger.wandb=disabled"), ("alpha=2",)])
     assert count_states(read_jobs(tmp_path)) == "2 done, 1 failed"
     latest = read_jobs(tmp_path, latest=True)
-    assert count_states(latest) == "2 done" and list(latest.columns) == ["state", "error", "alpha"]
+    assert count_states(latest) == "2 done"
+    assert list(latest.columns) == ["state", "error", "alpha"]
 
 
 @pytest.mark.parametrize("damaged", ["status.json", "metrics.json"])
@@ -85,11 +86,13 @@ def test_a_job_with_a_damaged_file_is_missing(tmp_path: Path, damaged: str) -> N
 def test_table_in_every_format(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     main(["table", str(folder)])
     output = capsys.readouterr()
-    assert re.search(r"\| 0.5 +\| 0.04 +\| 1.07e-4 +\| -88% ", output.out) and "1 failed" in output.err
+    assert re.search(r"\| 0.5 +\| 0.04 +\| 1.07e-4 +\| -88% ", output.out)
+    assert "1 failed" in output.err
     assert output.out.startswith("`tempcons -m")
     main(["table", str(folder), "--format", "csv"])
     rows = pd.read_csv(io.StringIO(capsys.readouterr().out), comment="#")
-    assert len(rows) == 4 and rows.e_warp[0] == pytest.approx(1e-4 * 1.5 / 1.4, rel=1e-12)
+    assert len(rows) == 4
+    assert rows.e_warp[0] == pytest.approx(1e-4 * 1.5 / 1.4, rel=1e-12)
     main(["table", str(folder), "--format", "tex"])
     assert r"e\_warp" in capsys.readouterr().out
 
@@ -99,7 +102,8 @@ def test_the_papers_averages_are_those_of_its_rows() -> None:
     is_average = edits.row == "average"
     means = edits[~is_average].groupby(["table", "method"]).e_warp.mean()
     printed = edits[is_average].set_index(["table", "method"]).e_warp
-    assert len(means) == 5 and (means - printed).abs().max() < 0.6e-4
+    assert len(means) == 5
+    assert (means - printed).abs().max() < 0.6e-4
 
 
 def test_a_paper_table_has_both_numbers_and_the_controls(table1: Path) -> None:
@@ -174,7 +178,8 @@ def test_the_page_shows_every_job(folder: Path) -> None:
     assert html.count('<figure data-name="direct') == 1, "the same for all jobs"
     for index in range(4):
         assert html.count(f'<figure data-name="job{index}"') == html.count(f'href="job{index}/report.html"') == 1
-    assert "clip: no such file &lt;i&gt;" in html and "<i>" not in html
+    assert "clip: no such file &lt;i&gt;" in html
+    assert "<i>" not in html
     assert " style=" not in html
 
 
@@ -182,7 +187,8 @@ def test_the_page_shows_every_job(folder: Path) -> None:
 def test_a_page_without_videos(folder: Path, tmp_path: Path) -> None:
     copy = Path(shutil.copytree(folder, tmp_path / "copy", ignore=shutil.ignore_patterns("*.mp4")))
     html = write_sweep_page(copy).read_text(encoding="utf-8")
-    assert "<figure" not in html and "1.07e-4" in html
+    assert "<figure" not in html
+    assert "1.07e-4" in html
 
 
 def test_sweep_without_finished_jobs_is_an_error(tmp_path: Path) -> None:

@@ -39,8 +39,10 @@ def search(tmp_path, capsys, monkeypatch, without_plots):
 @pytest.mark.slow
 def test_pareto_finds_the_front_of_e_warp_and_lpips(search, tmp_path):
     ended, tried, best = search("pareto")
-    assert ended.code == 0 and "minimize e_warp, minimize lpips" in ended.out
-    assert best == sorted(tried, reverse=True) and len(best) == 3
+    assert ended.code == 0
+    assert "minimize e_warp, minimize lpips" in ended.out
+    assert best == sorted(tried, reverse=True)
+    assert len(best) == 3
     [results] = tmp_path.rglob("optimization_results.yaml")
     assert results.read_text(encoding="utf-8").count("alpha:") == 3
 
@@ -59,7 +61,9 @@ def test_pareto_finds_the_front_of_e_warp_and_lpips(search, tmp_path):
 def test_each_objective_has_its_direction_unless_the_user_chooses_one(search, tmp_path, arguments, choose):
     ended, tried, best = search(arguments)
     [results] = tmp_path.rglob("optimization_results.yaml")
-    assert ended.code == 0 and best == [choose(tried)] and str(best[0]) in results.read_text(encoding="utf-8")
+    assert ended.code == 0
+    assert best == [choose(tried)]
+    assert str(best[0]) in results.read_text(encoding="utf-8")
 
 
 @pytest.mark.slow
@@ -77,7 +81,9 @@ def test_each_objective_has_its_direction_unless_the_user_chooses_one(search, tm
 )
 def test_a_search_that_cannot_work_ends_early_with_one_error(search, arguments, message, trials):
     ended, tried, _ = search(arguments)
-    assert ended.code and message in ended.err.splitlines()[-1] and len(tried) == trials
+    assert ended.code
+    assert message in ended.err.splitlines()[-1]
+    assert len(tried) == trials
 
 
 def test_a_later_trial_without_an_objective_is_left_out():

@@ -57,7 +57,9 @@ def test_seeds_are_averaged_and_compared_in_pairs(tmp_path):
     first = results.cells.loc[1]
     assert (first.alpha, first.seeds, first.e_warp, first.change) == ("1", "3", "(5.00 ± 1.00)e-4", "-44.4 ± 11.1%")
     assert (first.E_lai, first["E_lai change"]) == ("(10.00 ± 2.00)e-4", "-72.2 ± 5.6%")
-    assert "drift" not in first and "coarse detail" in first and UNEQUAL_SEEDS not in results.note
+    assert "drift" not in first
+    assert "coarse detail" in first
+    assert UNEQUAL_SEEDS not in results.note
     assert "alpha=1" in differences.title
     assert differences.cells.e_warp.to_dict() == {2: "(-0.20 ± 0.01)e-4 *", 3: "(-0.50 ± 1.50)e-4"}
     assert list(differences.cells["lower e_warp"]) == ["3 of 3", "2 of 3"]
@@ -70,14 +72,16 @@ def test_the_star_is_scipys_paired_test(count):
     ours += 2
     comparison = VariantPair(Variant({}, [], pd.DataFrame(ours)), Variant({}, [], pd.DataFrame(theirs)))
     stars = [comparison.is_significant(column) for column in range(100)]
-    assert stars == list(ttest_rel(ours, theirs).pvalue < 0.05) and 0 < sum(stars) < 100
+    assert stars == list(ttest_rel(ours, theirs).pvalue < 0.05)
+    assert 0 < sum(stars) < 100
 
 
 def test_unequal_seeds_are_compared_where_both_have_them(tmp_path):
     errors = {"alpha=1": [3], "alpha=2": [4, 5, 6], "alpha=3": [None, 4.9, 5.7], "alpha=4": [None, None, None, 1]}
     table = sweep_of(tmp_path, errors)
     results, differences = summarise(table)
-    assert list(results.cells.seeds) == ["1", "3", "2", "1"] and UNEQUAL_SEEDS in results.note
+    assert list(results.cells.seeds) == ["1", "3", "2", "1"]
+    assert UNEQUAL_SEEDS in results.note
     assert "alpha=2" in differences.title
     assert list(differences.cells.e_warp) == ["-1.00e-4", "(-0.20 ± 0.14)e-4", "-"]
     assert list(differences.cells["lower e_warp"]) == ["1 of 1", "2 of 2", "no common seed"]
@@ -88,7 +92,8 @@ def test_unequal_seeds_are_compared_where_both_have_them(tmp_path):
 def test_settings_are_compared_within_each_edit(tmp_path):
     errors = {f"edit={edit} alpha={alpha}": [alpha, 4] for edit in ("smile", "beard") for alpha in (1, 2)}
     _, smile, beard = summarise(sweep_of(tmp_path, errors))
-    assert (list(smile.cells.index), list(beard.cells.index)) == ([2], [4]) and "edit=beard alpha=1" in beard.title
+    assert (list(smile.cells.index), list(beard.cells.index)) == ([2], [4])
+    assert "edit=beard alpha=1" in beard.title
 
 
 def test_only_seeds_give_one_row_that_includes_the_default_seed(tmp_path):
@@ -102,7 +107,8 @@ def test_only_seeds_give_one_row_that_includes_the_default_seed(tmp_path):
 def test_one_seed_is_called_noisy(tmp_path):
     table = sweep_of(tmp_path, {"alpha=1": [4], "alpha=2": [5]})
     text = terminal_text(table, 100)
-    assert text.splitlines()[-1] == ONE_SEED == plot_settings(table).get_suptitle() and "±" not in text
+    assert text.splitlines()[-1] == ONE_SEED == plot_settings(table).get_suptitle()
+    assert "±" not in text
 
 
 def test_jobs_without_a_warping_error_keep_their_other_metrics(tmp_path):
@@ -123,7 +129,8 @@ def test_jobs_that_never_started_keep_the_order_of_the_grid(tmp_path, monkeypatc
     monkeypatch.setattr("tempcons.run.sweep.results.planned_jobs", lambda folder: planned)
     assert list(read_jobs(tmp_path, metrics=True).e_warp.fillna(0)) == pytest.approx([5e-4, 0, 4e-4, 0])
     [results] = summarise(jobs_table(read_jobs(tmp_path), read_metrics(tmp_path)))
-    assert list(results.cells.alpha) == ["3", "1"] and results.note == ONE_SEED
+    assert list(results.cells.alpha) == ["3", "1"]
+    assert results.note == ONE_SEED
 
 
 def test_a_narrow_terminal_shows_every_cell(tmp_path):
@@ -136,8 +143,10 @@ def test_a_narrow_terminal_shows_every_cell(tmp_path):
 def test_csv_and_read_jobs_keep_a_row_for_each_job(tmp_path, capsys):
     sweep_of(tmp_path, ERRORS | {"alpha=4": [None]})
     main(["table", str(tmp_path), "--format", "csv"])
-    rows, jobs = pd.read_csv(io.StringIO(capsys.readouterr().out), comment="#"), read_jobs(tmp_path, metrics=True)
-    assert (len(rows), len(jobs)) == (9, 10) and np.isnan(jobs.e_warp["job30"])
+    rows = pd.read_csv(io.StringIO(capsys.readouterr().out), comment="#")
+    jobs = read_jobs(tmp_path, metrics=True)
+    assert (len(rows), len(jobs)) == (9, 10)
+    assert np.isnan(jobs.e_warp["job30"])
     for table in (rows.set_index("job"), jobs):
         assert list(table.loc["job01", ["e_warp_lai2018", "coarse_detail"]]) == pytest.approx([10e-4, 0.85])
 
@@ -169,8 +178,11 @@ def test_settings_stay_text(tmp_path):
     assert summary_text(table, "md", "").count(r"\<i>\|$^$.mp4") == 2
     assert r"\$\_\$.mp4" in summary_text(table, "tex", "")
     html = page.write_sweep_page(tmp_path).read_text(encoding="utf-8")
-    assert "<i>" not in html and "&lt;i&gt;|$^$.mp4" in html
-    assert "(4.50 ± 0.71)e-4" in html and "seed by seed" in html and html.count("<picture>") == 4
+    assert "<i>" not in html
+    assert "&lt;i&gt;|$^$.mp4" in html
+    assert "(4.50 ± 0.71)e-4" in html
+    assert "seed by seed" in html
+    assert html.count("<picture>") == 4
 
 
 @pytest.mark.skipif(not STORED.exists(), reason="no stored sweeps")
@@ -181,7 +193,8 @@ def test_a_stored_sweep_gives_its_table(release, tmp_path, capsys):
     headings, *rows = ([cell.strip() for cell in line.split("|")] for line in lines)
     assert [row[headings.index("e_warp")] for row in rows] == [f"{text}e-4" for text in STORED_ERRORS[release].split()]
     assert ("E_lai" in headings) == (release in ("20c94c1", "2b2c8b7")), "only these releases measured it"
-    assert "coarse detail" not in headings and not any("-" in row for row in rows)
+    assert "coarse detail" not in headings
+    assert not any("-" in row for row in rows)
 
 
 @pytest.mark.parametrize("codes_at_alpha", [0.0, 0.25])

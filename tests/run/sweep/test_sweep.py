@@ -78,7 +78,8 @@ def wait_until(ready: Callable[[], bool], running: subprocess.Popen[str]) -> Non
     """Wait until ``ready`` is true; fails if the process ends first."""
     end = time.monotonic() + 300
     while not ready():
-        assert running.poll() is None and time.monotonic() < end, running.communicate()[0]
+        assert running.poll() is None, running.communicate()[0]
+        assert time.monotonic() < end, running.communicate()[0]
         time.sleep(0.1)
 
 
@@ -104,7 +105,8 @@ def test_finished_job_runs_again_after_a_code_change(tmp_path: Path, monkeypatch
     for code, calls in (("old", 1), ("old", 1), ("new", 2)):
         monkeypatch.setattr(job, "code_key", lambda config, folders, code=code: code)
         write_json(tmp_path / job.METRICS, {"direct": {}})
-        assert job.run_once(config, tmp_path) == {"e_warp": 1.0} and run.call_count == calls
+        assert job.run_once(config, tmp_path) == {"e_warp": 1.0}
+        assert run.call_count == calls
 
 
 def test_the_same_command_has_the_same_folder() -> None:
@@ -124,7 +126,8 @@ def test_runs_that_start_together_have_folders_of_their_own() -> None:
 def test_the_command_line_replaces_an_experiments_grid() -> None:
     grid = compose("experiment=table3").hydra.sweeper.params
     jobs = expand_jobs(sweep_arguments(grid, ["experiment=table3", "phase=both,full"]))
-    assert len(jobs) == 4 and ("edit=surprised", "phase=full", "experiment=table3") in jobs
+    assert len(jobs) == 4
+    assert ("edit=surprised", "phase=full", "experiment=table3") in jobs
 
 
 def test_a_missing_plugin_names_its_extra() -> None:
@@ -182,7 +185,8 @@ def test_a_job_killed_before_its_settings_were_written_was_not_started(tmp_path:
 
 @pytest.mark.parametrize("launcher", ["basic", "submitit_local", "ray"])
 def test_a_killed_sweep_runs_only_what_is_missing(tmp_path: Path, launcher: str) -> None:
-    folder, arguments = tmp_path / "sweeps" / "s", ["alpha=0.04,0.08,0.12", *launched_by(launcher)]
+    folder = tmp_path / "sweeps" / "s"
+    arguments = ["alpha=0.04,0.08,0.12", *launched_by(launcher)]
     started = start(tmp_path, *arguments, SWEEP_APP_STOP_AT="0.08")
     try:
         wait_until(lambda: any(folder.glob("*/waiting")) and any(folder.glob("*/status.json")), started)
@@ -194,25 +198,30 @@ def test_a_killed_sweep_runs_only_what_is_missing(tmp_path: Path, launcher: str)
     finished = {path: path.stat().st_mtime_ns for path in folder.glob("*/status.json")}
     assert "missing" in count_states(read_jobs(folder))
     code, output = sweep(tmp_path, *arguments)
-    assert code == 0 and "3 done" in output, output
+    assert code == 0, output
+    assert "3 done" in output, output
     table = output.partition("Results of the sweep s\n")[2]
-    assert all(f"\n{alpha} " in table for alpha in (0.04, 0.08, 0.12)) and "seed=0,1,2" in table, output
+    assert all(f"\n{alpha} " in table for alpha in (0.04, 0.08, 0.12)), output
+    assert "seed=0,1,2" in table, output
     assert {path: path.stat().st_mtime_ns for path in finished} == finished
 
 
 def test_failing_job_does_not_stop_the_others(tmp_path: Path) -> None:
     code, output = sweep(tmp_path, "alpha=-1,0.04,2,0.08")
-    assert code == 1 and "2 done, 2 failed" in output, output
+    assert code == 1, output
+    assert "2 done, 2 failed" in output, output
     assert "failed: alpha=-1: config: alpha = -1; use 0 or more" in output
     assert "failed: alpha=2: ValueError: a fault of the program" in output
-    assert output.index("E_lai") < output.index("failed: alpha=-1") and "drift" not in output
+    assert output.index("E_lai") < output.index("failed: alpha=-1")
+    assert "drift" not in output
 
 
 def test_the_same_sweep_twice_at_once_runs_every_job_once(tmp_path: Path) -> None:
     both = [start(tmp_path, "alpha=0.04,0.08") for _ in range(2)]
     for started in both:
         output, _ = started.communicate(timeout=600)
-        assert started.returncode == 0 and "2 done" in output, output
+        assert started.returncode == 0, output
+        assert "2 done" in output, output
     assert [len(path.read_text(encoding="utf-8").split()) for path in tmp_path.glob("sweeps/s/*/ran.txt")] == [1, 1]
 
 
@@ -220,7 +229,8 @@ def test_a_search_leaves_failed_trials_out(tmp_path: Path) -> None:
     pytest.importorskip("hydra_plugins.hydra_optuna_sweeper", reason="the extra 'sweeps' isn't installed")
     search = ["hydra/sweeper=pareto", "hydra.sweeper.n_trials=4", "sweep.objectives=[e_warp,distance]"]
     code, output = sweep(tmp_path, *search, "lambda_r=tag(log,interval(0.1,10))", "alpha=interval(-0.13,0.07)")
-    assert code == 1 and "2 done, 2 failed" in output, output
+    assert code == 1, output
+    assert "2 done, 2 failed" in output, output
 
 
 def test_local_submitit_jobs_need_no_folder_of_their_own() -> None:

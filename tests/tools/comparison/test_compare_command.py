@@ -68,13 +68,18 @@ def test_flicker_and_drop_outs_are_scored_and_shown(compare, tmp_path):
     folder, metrics = results(tmp_path)
     source, ours, theirs = (metrics["videos"][name] for name in ("source", "<b>ours</b>", "[theirs]"))
     assert ours["flicker_1"] < source["flicker_1"] == 1 < theirs["flicker_1"]
-    assert theirs["weakest"] == 0 and ours["weakest"] > 0.9
-    assert metrics["notes"] == [] and "tl_id" not in ours
+    assert theirs["weakest"] == 0
+    assert ours["weakest"] > 0.9
+    assert metrics["notes"] == []
+    assert "tl_id" not in ours
     rows = pd.read_csv(folder / "per_frame.csv").query("video == '[theirs]'").set_index("frame_id")
     assert rows["change"].idxmin() == DROPPED_OUT
     page = (folder / "report.html").read_text(encoding="utf-8")
-    assert page.count("<video ") == 3 and 'class="wipe"' in page
-    assert "&lt;b&gt;ours" in page and "<b>ours" not in page and "[theirs]" in outcome.out
+    assert page.count("<video ") == 3
+    assert 'class="wipe"' in page
+    assert "&lt;b&gt;ours" in page
+    assert "<b>ours" not in page
+    assert "[theirs]" in outcome.out
 
 
 def test_frame_offset_and_size_do_not_change_scores(compare, tmp_path):
@@ -82,8 +87,10 @@ def test_frame_offset_and_size_do_not_change_scores(compare, tmp_path):
     folder, metrics = results(tmp_path)
     assert metrics["videos"]["early"] == metrics["videos"]["steady"] == metrics["videos"]["larger"]
     early, left_out, sizes = metrics["notes"]
-    assert early.startswith("early: its frame 0 shows the source's frame 1") and left_out.startswith("9 of")
-    assert "larger 128x96" in sizes and sizes in (folder / "report.html").read_text(encoding="utf-8")
+    assert early.startswith("early: its frame 0 shows the source's frame 1")
+    assert left_out.startswith("9 of")
+    assert "larger 128x96" in sizes
+    assert sizes in (folder / "report.html").read_text(encoding="utf-8")
 
 
 def test_identity_is_scored_if_its_network_is_downloaded(compare, tmp_path, monkeypatch, request):
@@ -92,7 +99,8 @@ def test_identity_is_scored_if_its_network_is_downloaded(compare, tmp_path, monk
     monkeypatch.setattr(identity, "load_face_network", lambda device: lambda faces: normalize(faces.mean((2, 3))))
     assert compare("talk", "steady", "flickering").code == 0
     source, steady, flickering = (row["tl_id"] for row in results(tmp_path)[1]["videos"].values())
-    assert source == 1 and flickering < steady
+    assert source == 1
+    assert flickering < steady
 
 
 @pytest.mark.parametrize(
@@ -111,7 +119,9 @@ def test_identity_is_scored_if_its_network_is_downloaded(compare, tmp_path, monk
 )
 def test_bad_input_gives_one_error_and_no_output(compare, tmp_path, arguments, message):
     outcome = compare(*arguments)
-    assert outcome.code == 1 and len(outcome.errors) == 1 and message in outcome.errors[0]
+    assert outcome.code == 1
+    assert len(outcome.errors) == 1
+    assert message in outcome.errors[0]
     assert not list(tmp_path.iterdir())
 
 

@@ -53,7 +53,8 @@ def test_what_comes_closer_keeps_its_change_of_depth(where, gains):
 
 def test_grey_pictures_come_back_grey():
     pictures = tempcons.steady(ORIGINAL, [Image.fromarray(np.rint(50 * frame).astype(np.uint8)) for frame in EDIT])
-    assert pictures[0].mode == "L" and rms(np.stack(pictures) / 50 - METRES) < 0.25 * rms(EDIT - METRES)
+    assert pictures[0].mode == "L"
+    assert rms(np.stack(pictures) / 50 - METRES) < 0.25 * rms(EDIT - METRES)
 
 
 @pytest.mark.parametrize("factor", [1 / 160, 40])

@@ -38,7 +38,8 @@ def test_tensors_keep_their_layout_range_and_dtype(expected, black, white, dtype
 
 def test_pictures_come_back_as_pictures(expected):
     result = tempcons.steady(list(ORIGINAL), [Image.fromarray(frame) for frame in EDITED])
-    assert isinstance(result[0], Image.Image) and np.array_equal(np.stack(result), expected)
+    assert isinstance(result[0], Image.Image)
+    assert np.array_equal(np.stack(result), expected)
 
 
 @pytest.mark.parametrize("channels", [1, 4])
@@ -46,7 +47,8 @@ def test_a_depth_map_and_a_cut_out_keep_their_channels(channels):
     edited = np.concatenate([EDITED, EDITED], 3)[..., :channels]
     result = tempcons.steady(ORIGINAL, edited)
     levels = [(video[..., -1].mean((1, 2)) / ORIGINAL.mean((1, 2, 3))).std() for video in (result, edited)]
-    assert result.shape == edited.shape and levels[0] < 0.3 * levels[1]
+    assert result.shape == edited.shape
+    assert levels[0] < 0.3 * levels[1]
 
 
 def test_strength_is_the_only_setting(expected):

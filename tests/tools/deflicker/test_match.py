@@ -33,7 +33,8 @@ def matched(edited: Clip, original: Clip) -> list[int]:
 
 def frames_at(video: np.ndarray, positions: np.ndarray) -> np.ndarray:
     """Sample a video (T, H, W, 3) at positions (N,), blending between frames."""
-    index, fraction = positions.astype(int), (positions % 1)[:, None, None, None]
+    index = positions.astype(int)
+    fraction = (positions % 1)[:, None, None, None]
     return ((1 - fraction) * video[index] + fraction * video[np.minimum(index + 1, len(video) - 1)]).astype(np.uint8)
 
 
@@ -63,8 +64,10 @@ def test_edited_frames_are_matched_to_their_originals(taken, fps):
 def test_rate_of_a_folder_is_estimated_from_its_content(tmp_path, start, stop, step):
     positions = np.arange(start, stop, step)
     alignment = aligned(clip(frames_at(ORIGINAL, positions), name=str(tmp_path)), clip(ORIGINAL))
-    assert alignment.step == pytest.approx(step) and alignment.is_interpolated == (step < 1)
-    assert np.abs(alignment.positions - positions).max() <= 0.5 and not alignment.outside(len(ORIGINAL))
+    assert alignment.step == pytest.approx(step)
+    assert alignment.is_interpolated == (step < 1)
+    assert np.abs(alignment.positions - positions).max() <= 0.5
+    assert not alignment.outside(len(ORIGINAL))
 
 
 def test_static_video_keeps_the_nominal_rate(tmp_path):
@@ -75,7 +78,8 @@ def test_static_video_keeps_the_nominal_rate(tmp_path):
 @pytest.mark.parametrize("tail", [range(20), range(19, -1, -1), range(4)], ids=["loop", "back and forth", "a little"])
 def test_frames_past_the_end_of_the_original_are_counted(tail):
     alignment = aligned(clip(ORIGINAL[[*range(20), *tail]]), clip(ORIGINAL[:20]))
-    assert alignment.step == 1 and alignment.outside(20) == len(tail)
+    assert alignment.step == 1
+    assert alignment.outside(20) == len(tail)
 
 
 def test_mismatched_videos_are_rejected():

@@ -38,20 +38,24 @@ def output(tmp_path: Path) -> list[str]:
 
 @pytest.mark.journey
 def test_the_command_writes_a_steady_video_without_torch(tmp_path, output):
-    original, edited = encode(tmp_path / "original.mp4", ORIGINAL), tmp_path / "it's, edited.mp4"
+    original = encode(tmp_path / "original.mp4", ORIGINAL)
+    edited = tmp_path / "it's, edited.mp4"
     encode(edited, EDITED, sound_s=0.4)
     command = [sys.executable, "-X", "importtime", ROOT / "train.py", "steady", original, edited, *output]
     ended = subprocess.run(command, capture_output=True, encoding="utf-8", check=True)
     imported = {line.rpartition("|")[2].strip() for line in ended.stderr.splitlines()}
-    assert "cv2" in imported and "torch" not in imported
-    assert "read the edit: done" in ended.stderr and "steady_edit" not in ended.stderr
+    assert "cv2" in imported
+    assert "torch" not in imported
+    assert "read the edit: done" in ended.stderr
+    assert "steady_edit" not in ended.stderr
     folder = (tmp_path / "out" / "latest").resolve()
     assert f"video: {folder}/steady.mp4" in ended.stdout
     video = probe(folder / "steady.mp4")
     assert (len(video), video.size, video.has_audio) == (TOTAL, (72, 128), True)
     assert flicker(read_all(folder / "steady.mp4")) < 0.3 * flicker(EDITED)
     metrics = json.loads((folder / "metrics.json").read_text(encoding="utf-8"))
-    assert list(metrics) == ["original", "edited", "steady"] and metrics["edited"]["sharpness"] == 1
+    assert list(metrics) == ["original", "edited", "steady"]
+    assert metrics["edited"]["sharpness"] == 1
     assert metrics["edited"]["e_warp"] == metrics["edited"]["e_guided_1"] > 0, "the released key stays"
     assert "Without flicker" in (folder / "report.html").read_text(encoding="utf-8")
 
@@ -59,7 +63,8 @@ def test_the_command_writes_a_steady_video_without_torch(tmp_path, output):
 def test_a_folder_without_an_original_loses_its_flicker(tmp_path, output):
     images = write_images(EDITED, tmp_path / "images")
     result = tempcons.steady(images, *output, folder=tmp_path / "result")
-    assert result.folder == tmp_path / "result" and result.report.stat().st_size
+    assert result.folder == tmp_path / "result"
+    assert result.report.stat().st_size
     assert flicker(read_all(result.video)) < 0.5 * flicker(EDITED)
 
 
@@ -77,7 +82,8 @@ def test_formats_that_other_tools_write_are_steadied(tmp_path, output, name, pix
     video = tempcons.steady(encode(tmp_path / "original.mp4", ORIGINAL), tmp_path / name, *output).video
     with av.open(str(video)) as container:
         assert container.streams.video[0].pix_fmt == pixel_format
-    assert read_all(video).shape == EDITED.shape and flicker(read_all(video)) < 0.3 * flicker(EDITED)
+    assert read_all(video).shape == EDITED.shape
+    assert flicker(read_all(video)) < 0.3 * flicker(EDITED)
 
 
 def write_images(frames: np.ndarray, folder: Path) -> Path:
@@ -108,7 +114,8 @@ def test_a_folder_that_begins_before_its_original_is_refused(tmp_path, output):
 
 
 def test_stopped_run_resumes(tmp_path, output, monkeypatch):
-    edited, rendered = encode(tmp_path / "edited.mp4", EDITED), []
+    edited = encode(tmp_path / "edited.mp4", EDITED)
+    rendered = []
     frames = SceneSolver.frames
 
     def interrupt_once(solver: SceneSolver, start: int):
@@ -143,7 +150,8 @@ def test_a_part_of_the_clip_is_written_as_asked(tmp_path, output, caplog):
 def test_each_strength_has_its_own_result(tmp_path, output):
     edited = encode(tmp_path / "edited.mp4", EDITED)
     full, half = (flicker(read_all(tempcons.steady(edited, f"strength={s}", *output).video)) for s in (1, 0.5))
-    assert full < 0.5 * half and half == pytest.approx(0.5 * flicker(EDITED), rel=0.2)
+    assert full < 0.5 * half
+    assert half == pytest.approx(0.5 * flicker(EDITED), rel=0.2)
 
 
 def test_a_result_that_is_less_steady_gives_a_warning(tmp_path, output, monkeypatch, caplog):
@@ -158,7 +166,9 @@ def test_a_matte_is_kept_and_steadied(tmp_path, output):
     images = write_images(np.concatenate([ORIGINAL, matte], 3), tmp_path / "images")
     video = tempcons.steady(encode(tmp_path / "original.mp4", ORIGINAL), images, *output).video
     alpha = np.stack(list(read_pyav(probe(video), range(TOTAL))))[..., 3:]
-    assert alpha[:, 40:].max() < 8 and abs(alpha.mean() - matte.mean()) < 3 and flicker(alpha) < 0.3 * flicker(matte)
+    assert alpha[:, 40:].max() < 8
+    assert abs(alpha.mean() - matte.mean()) < 3
+    assert flicker(alpha) < 0.3 * flicker(matte)
 
 
 def test_equally_long_videos_correspond_even_if_they_look_unlike(tmp_path, output, caplog):
@@ -173,7 +183,8 @@ def test_a_central_crop_with_a_colour_cast_is_found(tmp_path, output, caplog):
     caplog.set_level("INFO")
     edited = write_images((EDITED[:, 7:65, 13:115] * (1, 0.8, 0.6)).astype(np.uint8), tmp_path / "edited")
     tempcons.steady(write_images(ORIGINAL, tmp_path / "original"), edited, *output)
-    assert "shows a crop to 81 % of its original" in caplog.text and "hardly resembles" not in caplog.text
+    assert "shows a crop to 81 % of its original" in caplog.text
+    assert "hardly resembles" not in caplog.text
 
 
 def test_wrong_arguments_are_one_error(tmp_path):

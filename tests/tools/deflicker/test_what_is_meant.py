@@ -76,13 +76,15 @@ def test_slow_change_of_light_is_kept(has_original):
 def test_a_time_lapse_at_dusk_has_no_steps(steady):
     dusk = faded(panning(16, speed=0), np.linspace(1, 0.5, 16))
     result = steady(flickering(dusk))
-    assert np.abs(np.diff(result.mean((1, 2, 3)))).max() < 8 and error(result, dusk).max() < 5
+    assert np.abs(np.diff(result.mean((1, 2, 3)))).max() < 8
+    assert error(result, dusk).max() < 5
 
 
 def test_a_drift_that_the_original_lacks_is_flicker():
     original = panning(100, speed=0)
     lighting = Lighting(Frames(faded(original, np.linspace(1, 0.75, 100))), Frames(original), FULL_AREA, [range(100)])
-    assert lighting.segments == [range(100)] and (lighting.slow_light() == 1).all()
+    assert lighting.segments == [range(100)]
+    assert (lighting.slow_light() == 1).all()
 
 
 def test_pan_into_the_shade_is_not_a_fade():

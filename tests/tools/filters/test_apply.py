@@ -66,11 +66,15 @@ def test_the_face_changes_and_all_else_is_kept(tmp_path, frames, half, how):
     coded = np.ascontiguousarray(np.rot90(frames, -1, (1, 2))) if "rotation" in how else frames
     clip = encode(tmp_path / "talk.mp4", coded, sound_s=0.5, **how)
     result = applied(half, clip, "render.crf=5").result
-    source, edited = read_all(clip), read_all(result)
-    assert result.name == "talk_half.mp4" and brightness(edited, source) == pytest.approx([0.5] * 6, abs=0.06)
+    source = read_all(clip)
+    edited = read_all(result)
+    assert result.name == "talk_half.mp4"
+    assert brightness(edited, source) == pytest.approx([0.5] * 6, abs=0.06)
     assert np.abs(edited[WALL] - source[WALL].astype(int)).mean() < 1
-    before, after = probe(clip), probe(result)
-    assert after.has_audio and after.depth == before.depth
+    before = probe(clip)
+    after = probe(result)
+    assert after.has_audio
+    assert after.depth == before.depth
     assert after.timestamps_s == pytest.approx(before.timestamps_s, abs=1e-3)
 
 
@@ -86,7 +90,8 @@ def test_the_layer_over_the_source_gives_the_result(tmp_path, frames, half):
     outcome = applied(half, clip, "render.layer=true")
     layer = read_all(outcome.layer).astype(float)
     over = read_all(clip) + layer[..., 3:] / 255 * (layer[..., :3] - read_all(clip))
-    assert np.abs(over - read_all(outcome.result))[FACE].mean() < 3 and not layer[WALL][..., 3].any()
+    assert np.abs(over - read_all(outcome.result))[FACE].mean() < 3
+    assert not layer[WALL][..., 3].any()
 
 
 def test_a_transparent_photo_keeps_its_alpha_and_its_other_pixels(tmp_path, frames, half):
@@ -94,7 +99,8 @@ def test_a_transparent_photo_keeps_its_alpha_and_its_other_pixels(tmp_path, fram
     Image.fromarray(pixels).save(tmp_path / "me.v2.png")
     result = applied(half, tmp_path / "me.v2.png").result
     edited = np.asarray(Image.open(result))
-    assert result.name == "me.v2_half.png" and np.array_equal(edited[WALL], pixels[WALL])
+    assert result.name == "me.v2_half.png"
+    assert np.array_equal(edited[WALL], pixels[WALL])
     assert brightness(edited[..., :3], frames[0]) == pytest.approx(0.5, abs=0.06)
 
 
@@ -106,13 +112,17 @@ def test_bad_files_do_not_stop_a_batch_and_a_rerun_skips_finished_ones(tmp_path,
     (tmp_path / "in" / "notes.txt").write_text("no clip", encoding="utf-8")
     first = train(["apply", str(half), "in"], capsys, tmp_path)
     results = tmp_path / "outputs" / "applied" / "in"
-    assert first.code == 1 and len(first.errors) == 2 and "no face in" in first.errors[1] and "2 of 3" in first.err
+    assert first.code == 1
+    assert len(first.errors) == 2
+    assert "no face in" in first.errors[1]
+    assert "2 of 3" in first.err
     assert [path.name for path in results.rglob("*.[mj]p[4g]")] == ["c=1_half.jpg"]
     written = (results / "more" / "c=1_half.jpg").stat().st_mtime_ns
     for name in ("a.mp4", "b.mp4"):
         encode(tmp_path / "in" / name, frames[:2])
     second = train(["apply", str(half), "in"], capsys, tmp_path)
-    assert second.code == 0 and (second.out.count("result:"), second.out.count("finished before:")) == (2, 1)
+    assert second.code == 0
+    assert (second.out.count("result:"), second.out.count("finished before:")) == (2, 1)
     assert (results / "more" / "c=1_half.jpg").stat().st_mtime_ns == written
 
 
@@ -125,7 +135,8 @@ def test_no_result_replaces_another(tmp_path, frames, half):
     def names(*settings):
         return [one.result.name for one in tempcons.apply(half, photos, f"output.root={tmp_path}", *settings)]
 
-    assert names() == ["me_half.png", "me_half_2.png"] and names("strength=2") == ["me_half_3.png", "me_half_4.png"]
+    assert names() == ["me_half.png", "me_half_2.png"]
+    assert names("strength=2") == ["me_half_3.png", "me_half_4.png"]
     (tmp_path / "applied" / "me_half.png").unlink()
     assert names() == ["me_half.png", "me_half_2.png"]
 
@@ -139,14 +150,16 @@ def test_a_wrong_setting_is_named(setting):
 
 
 def test_the_defaults_are_those_of_a_run():
-    run, usual = parsed(), ApplySettings()
+    run = parsed()
+    usual = ApplySettings()
     assert (asdict(usual.render), usual.span, str(usual.root)) == (asdict(run.render), run.edit.span, run.output.root)
 
 
 def test_the_command_needs_no_torch(tmp_path, frames, half):
     clip = encode(tmp_path / "talk.mp4", frames[:2])
     code = "import sys, tempcons.__main__ as m; m.main(); print({'torch', 'scipy', 'pandas'} & set(sys.modules))"
-    command, environment = [sys.executable, "-c", code, "apply", half, clip], os.environ | {"PYTHONPATH": str(ROOT)}
+    command = [sys.executable, "-c", code, "apply", half, clip]
+    environment = os.environ | {"PYTHONPATH": str(ROOT)}
     done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=True)
     assert done.stdout.splitlines()[-1] == "set()"
     with av.open(tmp_path / "outputs" / "applied" / "talk_half.mp4") as video:
@@ -156,7 +169,8 @@ def test_the_command_needs_no_torch(tmp_path, frames, half):
 def test_demo_is_the_demo_clip_unless_a_file_has_that_name(tmp_path, capsys, monkeypatch):
     source = demo_clip()
     ended = train(["apply", "beard", "demo", "clip.num_frames=2"], capsys, tmp_path)
-    assert ended.code == 0 and f"{source.stem}_beard.mp4" in ended.out, ended.err
+    assert ended.code == 0, ended.err
+    assert f"{source.stem}_beard.mp4" in ended.out, ended.err
     monkeypatch.chdir(tmp_path)
     (tmp_path / "demo").mkdir()
     assert clip_path("demo").resolve() == tmp_path / "demo"
@@ -181,7 +195,8 @@ def test_a_folder_above_the_limit_is_refused_before_any_work(tmp_path, frames, h
     for name in ("a.jpg", "b.jpg"):
         Image.fromarray(frames[0]).save(tmp_path / name)
     [outcome] = tempcons.apply(half, tmp_path, f"output.root={tmp_path / 'out'}")
-    assert "the limit for a folder is 1" in str(outcome.error) and not (tmp_path / "out").exists()
+    assert "the limit for a folder is 1" in str(outcome.error)
+    assert not (tmp_path / "out").exists()
 
 
 @pytest.mark.parametrize("pixel_format", ["yuv420p", "yuv420p10le"])
@@ -204,7 +219,8 @@ def test_the_error_for_a_file_that_is_no_filter_says_what_it_is(tmp_path, frames
     Image.fromarray(frames[0]).save(tmp_path / "hat.png")
     encode(tmp_path / "a.mp4", frames[:2])
     ended = train(["apply", *arguments.split()], capsys, tmp_path)
-    assert ended.code == 1 and message in ended.errors[0]
+    assert ended.code == 1
+    assert message in ended.errors[0]
 
 
 def test_a_closed_pipe_stops_no_work(tmp_path, frames, half):
@@ -212,10 +228,8 @@ def test_a_closed_pipe_stops_no_work(tmp_path, frames, half):
         Image.fromarray(frames[0]).save(tmp_path / name)
     reader, writer = os.pipe()
     os.close(reader)
-    command, environment = (
-        [sys.executable, "-m", "tempcons", "apply", half, "a.jpg", "b.jpg"],
-        os.environ | {"PYTHONPATH": str(ROOT)},
-    )
+    command = [sys.executable, "-m", "tempcons", "apply", half, "a.jpg", "b.jpg"]
+    environment = os.environ | {"PYTHONPATH": str(ROOT)}
     done = subprocess.run(command, cwd=tmp_path, env=environment, stdout=writer, stderr=subprocess.PIPE)
     os.close(writer)
     assert (done.returncode, done.stderr, len(list(tmp_path.rglob("*_half.jpg")))) == (0, b"", 2)

@@ -46,7 +46,8 @@ def test_the_packaged_files_match_the_list_and_are_small():
 @pytest.mark.parametrize("name", READY_MADE)
 def test_each_filter_has_its_licences_and_is_documented(name, capsys):
     filter_ = find_filter(name)
-    assert filter_.name == name and filter_.commercial_use == (name in OPEN)
+    assert filter_.name == name
+    assert filter_.commercial_use == (name in OPEN)
     assert (set(filter_.licences.values()) == {"Apache-2.0"}) == (name in OPEN)
     assert f"`{name}`" in (ROOT / "docs" / "filters.md").read_text(encoding="utf-8")
     assert name in COMPUTED or f"`{name}`" in (FOLDER / "README.md").read_text(encoding="utf-8")
@@ -77,7 +78,8 @@ def test_each_filter_changes_only_the_head(name, demo):
     ],
 )
 def test_facial_hair_stays_in_its_region(name, hairy, bare):
-    [surface], points = find_filter(name).layers, chart_points().astype(int)
+    [surface] = find_filter(name).layers
+    points = chart_points().astype(int)
     darkening = {i: -surface.darken[y - 4 : y + 5, x - 4 : x + 5].mean() for i, (x, y) in enumerate(points[:468])}
     assert min(darkening[index] for index in hairy) > 0.1
     assert max(darkening[index] for index in [*bare, FOREHEAD, LENS, mesh.NOSE_TIP]) < 0.01
@@ -86,18 +88,22 @@ def test_facial_hair_stays_in_its_region(name, hairy, bare):
 @pytest.mark.parametrize("name", ["beard", "older", "smile"])
 def test_no_texture_has_brows_or_another_tone(name):
     surface = find_filter(name).layers[-1]
-    change, points = surface.darken + surface.brighten, chart_points()
+    change = surface.darken + surface.brighten
+    points = chart_points()
     brow, upper_face = (fill_polygon(points[one], (CHART, CHART)) == 1 for one in ([63, 105, 52, 53], [10, 117, 346]))
-    assert np.abs(change[brow]).max() < 0.02 and np.abs(np.median(change[upper_face], axis=0)).max() < 0.02
+    assert np.abs(change[brow]).max() < 0.02
+    assert np.abs(np.median(change[upper_face], axis=0)).max() < 0.02
 
 
 def test_a_smile_raises_both_corners_and_moves_what_is_stacked(demo):
     _, head = demo
     lipstick, beard, smile = stack([find_filter(name) for name in ("smile", "lipstick", "beard")]).layers
-    assert lipstick.coats == 1 and not beard.displacement.offsets.any()
+    assert lipstick.coats == 1
+    assert not beard.displacement.offsets.any()
     offsets = smile.displacement.of(head.points) @ head.pose.rotation / head.pose.scale
     left, right = offsets[mesh.OUTER_LIPS[[0, 10]]]
-    assert left[0] < -0.02 < 0.02 < right[0] and max(left[1], right[1]) < -0.03
+    assert left[0] < -0.02 < 0.02 < right[0]
+    assert max(left[1], right[1]) < -0.03
 
 
 @pytest.mark.parametrize(
@@ -111,7 +117,8 @@ def test_a_smile_raises_both_corners_and_moves_what_is_stacked(demo):
     ],
 )
 def test_an_alias_finds_its_filter(text, name):
-    assert is_filter_name(text) and find_filter(text).name == name
+    assert is_filter_name(text)
+    assert find_filter(text).name == name
 
 
 @pytest.mark.parametrize("text", ["crimson", "Crimson", "#DC143C", "dc143c", "rgb(220, 20, 60)"])

@@ -54,20 +54,19 @@ def colour(image, head, polygon):
 def test_a_hand_in_front_of_the_face_stays_as_it_is(name):
     hands = OUTLINES["hand"]
     for outline, (before, after, head) in zip(hands.values(), rendered(name, "people/thumbs_up", hands), strict=True):
-        change, on_face = (
-            np.abs(after - before),
-            inside(outline, before) & (silhouette(head.points, before.shape[:2]) > 0.5),
-        )
-        assert on_face.sum() > 100 and change[on_face].mean() < 3 and change.max() > 5
+        change = np.abs(after - before)
+        on_face = inside(outline, before) & (silhouette(head.points, before.shape[:2]) > 0.5)
+        assert on_face.sum() > 100
+        assert change[on_face].mean() < 3
+        assert change.max() > 5
 
 
 @pytest.mark.parametrize("part", ["microphone", "neck"])
 def test_a_dye_stays_off_what_the_hair_touches(part):
     frames = rendered("hair:blue", "keyframes/blonde_source", OUTLINES[part])
     for outline, (before, after, _) in zip(OUTLINES[part].values(), frames, strict=True):
-        assert (
-            np.abs(after - before)[inside(outline, before)].mean() < 3 and ((after - before)[..., 2] > 40).mean() > 0.1
-        )
+        assert np.abs(after - before)[inside(outline, before)].mean() < 3
+        assert ((after - before)[..., 2] > 40).mean() > 0.1
 
 
 @pytest.mark.parametrize(
@@ -95,21 +94,24 @@ def test_black_hair_in_dim_light_gets_strands_when_it_greys():
     x, y, _ = head.pose.to_image(np.array([-1.45, 1.0, 0.5])).astype(int)
     hair = after[y - 30 : y + 30, x - 30 : x + 30].mean(2)
     along, across = (np.abs(np.diff(hair[::3, ::3], axis=axis)).mean() for axis in (0, 1))
-    assert across > 0.05 * hair.mean() and across > 1.5 * along
+    assert across > 0.05 * hair.mean()
+    assert across > 1.5 * along
 
 
 @pytest.mark.parametrize("name", ["beard", "lipstick"])
 def test_a_surgical_mask_stays_as_it_is(name):
     for before, after, _ in rendered(name, "inputs/filters/07_mask", range(0, 12, 3)):
         cloth = cv2.erode((before[..., 2] > before[..., 0] + 50).view(np.uint8), np.ones((3, 3))) > 0
-        assert cloth.sum() > 1000 and (np.abs(after - before).max(2)[cloth] > 10).sum() < 5
+        assert cloth.sum() > 1000
+        assert (np.abs(after - before).max(2)[cloth] > 10).sum() < 5
 
 
 @pytest.mark.parametrize(("name", "factor"), [("lipstick", 1.7), ("lipstick:nude", 1.3)])
 def test_lipstick_on_dark_skin_in_dim_light_is_neither_dull_nor_grey(name, factor):
     [(before, after, _)] = rendered(name, "people/dim_studio")
     bare, painted = (image[np.abs(after - before).max(2) > 5].mean(0) for image in (before, after))
-    assert painted[0] > bare[0] and np.ptp(painted) > factor * np.ptp(bare)
+    assert painted[0] > bare[0]
+    assert np.ptp(painted) > factor * np.ptp(bare)
 
 
 def test_a_beard_is_as_fair_as_the_hair():
@@ -123,9 +125,8 @@ def test_a_beard_is_as_fair_as_the_hair():
 def test_a_beard_has_the_colour_that_it_is_stored_with(tmp_path):
     path = save_filter(tmp_path / "white.safetensors", find_filter("beard:white").scaled(2))
     [(before, after, head)] = rendered(str(path), "people/dim_studio")
-    assert (
-        load_filter(path).name == "beard:white" and colour(after, head, CHIN).min() > colour(before, head, CHIN).max()
-    )
+    assert load_filter(path).name == "beard:white"
+    assert colour(after, head, CHIN).min() > colour(before, head, CHIN).max()
 
 
 def test_older_reaches_hair_brows_and_neck():
@@ -133,8 +134,10 @@ def test_older_reaches_hair_brows_and_neck():
     ratio = (after + 1) / (before + 1)
     places = head.pose.to_image(np.array([[0.5, -1.5, 0.5], [0, 2.15, 0.6]])).astype(int)
     hair, neck = (ratio[y - 30 : y + 30, x - 30 : x + 30] for x, y, _ in places)
-    assert hair.mean() > 1.8 and colour(ratio, head, BROW)[2] > 1.2
-    assert neck.std() > 0.03 and neck.mean() == pytest.approx(1, abs=0.08)
+    assert hair.mean() > 1.8
+    assert colour(ratio, head, BROW)[2] > 1.2
+    assert neck.std() > 0.03
+    assert neck.mean() == pytest.approx(1, abs=0.08)
 
 
 def test_a_smile_narrows_the_eyes():
@@ -160,4 +163,5 @@ def test_each_filter_shows_on_twelve_people_and_keeps_their_skin_tone(name):
     """A CIE76 difference of 2.3 is just noticeable. Six of these people are in the parser's training frames."""
     clips = shared_clip("people/profile.mp4").parents[1]
     visible, tone = filter_sheet.render_sheet(name, clips, filter_sheet.PEOPLE)[1].T
-    assert visible.min() > (2.3 if name == "smooth" else 5) and tone.max() < 2.3
+    assert visible.min() > (2.3 if name == "smooth" else 5)
+    assert tone.max() < 2.3

@@ -83,8 +83,10 @@ def test_paint_is_where_it_was_painted_and_in_all_frames(tmp_path, take, brush):
     frame, head = take.canvas
     picture = brush(frame, head)
     painted = paint(tmp_path, take, picture)
-    changes, wanted = change(read_all(painted.result), take.frames), change(picture, frame)
-    assert painted.frame_ids == (PAINTED,) and not painted.left_out
+    changes = change(read_all(painted.result), take.frames)
+    wanted = change(picture, frame)
+    assert painted.frame_ids == (PAINTED,)
+    assert not painted.left_out
     assert np.linalg.norm(changes[PAINTED] - wanted) < 0.4 * np.linalg.norm(wanted)
     assert changes.sum((1, 2, 3)) == pytest.approx([wanted.sum()] * len(changes), rel=0.25)
     assert not changes[:, cv2.dilate(np.abs(wanted).max(2), np.ones((25, 25))) == 0].any()
@@ -110,7 +112,8 @@ def test_a_mole_is_removed(tmp_path, take):
     result = read_all(paint(tmp_path, marked, cv2.inpaint(frame, brush, 3, cv2.INPAINT_TELEA)).result)
     for edited, source, clean, own in zip(result, marked.frames, take.frames, take.heads, strict=True):
         place = dot(np.zeros_like(brush), own, RIGHT_CHEEK, 255, 0.07) > 0
-        assert change(source, clean)[place].min() < -70 and np.abs(change(edited, clean)[place]).max() < 25
+        assert change(source, clean)[place].min() < -70
+        assert np.abs(change(edited, clean)[place]).max() < 25
 
 
 @pytest.mark.parametrize("factor", [0.8, 2.1])
@@ -119,7 +122,8 @@ def test_the_tint_and_noise_of_an_image_model_are_not_taken_for_paint(tmp_path, 
     picture = dot(frame, head, LEFT_CHEEK)
     painted = paint(tmp_path, take, brushes.through_image_model(picture, factor))
     edited = read_all(painted.result)[PAINTED]
-    assert painted.frame_ids == (PAINTED,) and not painted.left_out
+    assert painted.frame_ids == (PAINTED,)
+    assert not painted.left_out
     assert centre_of(change(edited, frame)) == pytest.approx(centre_of(change(picture, frame)), abs=0.5)
     assert colour_at(edited, head, LEFT_CHEEK) == pytest.approx(BLUE, abs=20)
     elsewhere = dot(np.zeros(frame.shape[:2], np.uint8), head, LEFT_CHEEK, 255, 0.35) == 0
@@ -135,7 +139,8 @@ def test_a_transparent_layer_keeps_its_colour_and_opacity(tmp_path, take, name, 
     layer = dot(dot(layer, head, LEFT_CHEEK, (*BLUE, 255)), head, FOREHEAD, (*BLUE, 128))
     painted = paint(tmp_path, take, {name: cv2.resize(layer, None, fx=2, fy=2)}, *settings)
     edited = read_all(painted.result)[PAINTED]
-    assert painted.frame_ids == (PAINTED,) and colour_at(edited, head, LEFT_CHEEK) == pytest.approx(BLUE, abs=6)
+    assert painted.frame_ids == (PAINTED,)
+    assert colour_at(edited, head, LEFT_CHEEK) == pytest.approx(BLUE, abs=6)
     assert colour_at(edited, head, FOREHEAD) == pytest.approx((colour_at(frame, head, FOREHEAD) + BLUE) / 2, abs=6)
 
 
@@ -148,7 +153,8 @@ def test_a_layer_without_a_frame_id_defaults_to_the_written_frame(tmp_path, take
     assert np.array_equal(np.asarray(Image.open(path)), take.frames[frame_id])
     assert tempcons.frame(take.path, f"output.root={tmp_path}") == [path]
     path.write_bytes(b"painted on")
-    assert tempcons.frame(take.path, f"output.root={tmp_path}") != [path] and path.read_bytes() == b"painted on"
+    assert tempcons.frame(take.path, f"output.root={tmp_path}") != [path]
+    assert path.read_bytes() == b"painted on"
     Image.fromarray(dot(np.zeros((360, 360, 4), np.uint8), take.heads[frame_id], CHIN, (*BLUE, 255))).save(
         tmp_path / "a.png"
     )
@@ -169,7 +175,8 @@ def test_several_pictures_add_up(tmp_path, take):
 
 
 def test_a_turned_pose_covers_the_side_and_the_nose_hides_the_far_cheek(tmp_path):
-    clip, side = shared_clip("people/turn_long_hair.mp4"), 416  # a point on the jaw, which faces the camera in the turn
+    clip = shared_clip("people/turn_long_hair.mp4")
+    side = 416  # a point on the jaw, which faces the camera in the turn
     part, profile = ("clip.start=7", "clip.end=42"), 26 - 7  # the turn back is too blurred to paint on
     take = Take.of(clip, *part)
     front, turned = (
@@ -183,14 +190,18 @@ def test_a_turned_pose_covers_the_side_and_the_nose_hides_the_far_cheek(tmp_path
     }
     changes = change(read_all(paint(tmp_path, take, pictures, *part).result), take.frames)
     green, blue = ((changes[..., channel] - changes[..., 3 - channel] > 60).sum((1, 2)) for channel in (1, 2))
-    assert green[front] > 80 and green[profile] == 0 and blue[front] > 30 and blue[profile] > 30
+    assert green[front] > 80
+    assert green[profile] == 0
+    assert blue[front] > 30
+    assert blue[profile] > 30
 
 
 def test_paint_in_the_background_is_named_and_left_out(tmp_path, take, caplog):
     frame, head = take.canvas
     outside = cv2.circle(frame.copy(), (30, 150), 12, BLUE, -1)
     painted = paint(tmp_path, take, dot(outside, head, CHIN))
-    assert painted.left_out == ("painted.png: in the background at x=30, y=150",) and "x=30, y=150" in caplog.text
+    assert painted.left_out == ("painted.png: in the background at x=30, y=150",)
+    assert "x=30, y=150" in caplog.text
     assert not change(read_all(painted.result), take.frames)[:, :, :60].any()
     with pytest.raises(InputError, match=r"no paint on the person in frame 3 \(only in the background at x=30"):
         paint(tmp_path, take, outside)
@@ -237,10 +248,8 @@ def test_another_person_is_refused(tmp_path, take):
 def test_the_filter_gives_the_same_video_and_nothing_is_overwritten(tmp_path, take):
     first, second = (paint(tmp_path, take, dot(*take.canvas, CHIN), f"strength={strength}") for strength in (1, 0.5))
     names = [path.name for path in (first.result, first.filter, second.result)]
-    assert (
-        names == ["talk_painted.mp4", "talk_painted.safetensors", "talk_painted_2.mp4"]
-        and probe(first.result).has_audio
-    )
+    assert names == ["talk_painted.mp4", "talk_painted.safetensors", "talk_painted_2.mp4"]
+    assert probe(first.result).has_audio
     [applied] = tempcons.apply(first.filter, take.path, f"output.root={tmp_path}", EXACT)
     assert np.array_equal(read_all(applied.result), read_all(first.result))
     half = (colour_at(*take.canvas, CHIN) + BLUE) / 2
@@ -268,9 +277,13 @@ def test_a_photo_can_be_painted(tmp_path, take):
 def test_frame_writes_a_canvas_that_paint_refuses_while_it_is_unpainted(tmp_path, take, capsys):
     ended = train(["frame", str(take.path), "frame=3"], capsys, tmp_path)
     canvas = Path("outputs", "painted", "talk_frame_3.png")
-    assert ended.code == 0 and f"frame: {canvas}" in ended.out and "tempcons paint " in ended.out
+    assert ended.code == 0
+    assert f"frame: {canvas}" in ended.out
+    assert "tempcons paint " in ended.out
     ended = train(["paint", str(take.path), str(canvas)], capsys, tmp_path)
-    assert ended.code == 1 and len(ended.errors) == 1 and "no paint" in ended.err
+    assert ended.code == 1
+    assert len(ended.errors) == 1
+    assert "no paint" in ended.err
 
 
 def test_only_unrestricted_files_are_loaded_and_no_torch(tmp_path, take):
@@ -286,7 +299,8 @@ for sys.argv[1:] in (["frame", clip], ["paint", clip, "a.png"]):
     main()
 print(json.dumps([opened, list(sys.modules)]))
 """
-    command, environment = [sys.executable, "-c", code, take.path], os.environ | {"PYTHONPATH": str(ROOT)}
+    command = [sys.executable, "-c", code, take.path]
+    environment = os.environ | {"PYTHONPATH": str(ROOT)}
     done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=True)
     opened, modules = json.loads(done.stdout.splitlines()[-1])
     assert not {"torch", "scipy", "pandas"} & set(modules)
@@ -296,5 +310,7 @@ print(json.dumps([opened, list(sys.modules)]))
     }
     loaded = {name: entry.licence for name, entry in registry.entries().items() if str(entry.path) in opened}
     filter_ = load_filter(tmp_path / "outputs" / "painted" / "talk_painted.safetensors")
-    assert filter_.licences == loaded | {"face-template": "Apache-2.0"} and set(loaded.values()) == {"Apache-2.0"}
-    assert filter_.commercial_use and isinstance(filter_.layers[0], Surface)
+    assert filter_.licences == loaded | {"face-template": "Apache-2.0"}
+    assert set(loaded.values()) == {"Apache-2.0"}
+    assert filter_.commercial_use
+    assert isinstance(filter_.layers[0], Surface)

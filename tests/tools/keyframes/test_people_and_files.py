@@ -42,7 +42,8 @@ def frames():
 )
 def test_look_alikes_keep_their_own_paint(tmp_path, frames, places, settings):
     clip = encode(tmp_path / "two.mp4", np.concatenate([frames, frames], axis=2))
-    heads, picture = heads_of(clip), read_all(clip)[0]
+    heads = heads_of(clip)
+    picture = read_all(clip)[0]
     for head, place in zip(heads[0], places, strict=True):
         picture = picture if place is None else dot(picture, head, place)
     Image.fromarray(picture).save(tmp_path / "key.png", compress_level=1)
@@ -57,12 +58,15 @@ def test_people_of_different_scenes_keep_their_own_paint(tmp_path):
     red, green = (
         (result[..., one] > 2.5 * result[..., other].astype(int) + 40).sum((1, 2)) for one, other in ((0, 1), (1, 0))
     )
-    assert red[0] > 5000 > 50 * red[-1] and green[-1] > 100 and green[0] == 0
+    assert red[0] > 5000 > 50 * red[-1]
+    assert green[-1] > 100
+    assert green[0] == 0
 
 
 @pytest.mark.parametrize("name", ["00002.png", "frame_0003.png", "talk_frame_2.png"])
 def test_layers_in_a_folder_are_named_like_exported_frames(tmp_path, frames, name):
-    clip, keys = encode(tmp_path / "talk.mp4", frames), tmp_path / "keys"
+    clip = encode(tmp_path / "talk.mp4", frames)
+    keys = tmp_path / "keys"
     keys.mkdir()
     Image.fromarray(dot(np.zeros((360, 320, 4), np.uint8), heads_of(clip)[2][0], LEFT_CHEEK, (*BLUE, 255))).save(
         keys / name
@@ -84,7 +88,9 @@ def test_an_edit_that_the_border_cuts_off_asks_for_the_frame_that_shows_more(tmp
     clip = shared_clip(f"inputs/paint/{name}.mp4")
     painted, result = paint(tmp_path, clip, clip.with_name(f"{name}_key.png"))
     [(first, last)] = painted.poorly_covered
-    assert 2 < first < 8 and last == 11 and painted.next_frame.is_file()
+    assert 2 < first < 8
+    assert last == 11
+    assert painted.next_frame.is_file()
     [suggested] = tempcons.frame(clip, f"output.root={tmp_path}")
     assert int(suggested.stem.rpartition("_")[2]) >= first
     if name == "zoomout":  # streaks would be vertical edges in what continues the shirt

@@ -73,14 +73,18 @@ def test_hat_and_badge_follow_motion_and_light_and_only_the_hat_goes_on_other_ta
     for edited, expected in zip(result, wanted, strict=True):
         assert all(overlap(green(edited)[rows], green(expected)[rows]) > 0.8 for rows in (np.s_[:200], np.s_[200:]))
         assert edited[green(edited)].mean(0) == pytest.approx(expected[green(expected)].mean(0), abs=8)
-    assert not painted.poorly_covered and painted.next_frame is None and not painted.left_out
-    assert len(painted.clip_only) == 1 and "on the body at x=90" in painted.clip_only[0]
+    assert not painted.poorly_covered
+    assert painted.next_frame is None
+    assert not painted.left_out
+    assert len(painted.clip_only) == 1
+    assert "on the body at x=90" in painted.clip_only[0]
 
     other, expected = (cv2.resize(moved(image, -8), None, fx=0.7, fy=0.7) for image in (frame, dressed))
     Image.fromarray(other).save(tmp_path / "other.png")
     [applied] = tempcons.apply(painted.filter, tmp_path / "other.png", f"output.root={tmp_path}")
     found = green(np.asarray(Image.open(applied.result)))
-    assert overlap(found[:140], green(expected)[:140]) > 0.75 and not found[140:].any()
+    assert overlap(found[:140], green(expected)[:140]) > 0.75
+    assert not found[140:].any()
 
     arrays = dict(load_filter(painted.filter).layers[0].to_arrays())
     for name, factor in {"0.film": np.nan, "0.points": 0, "0.light": 0, "count": 1000}.items():
@@ -99,7 +103,8 @@ def test_what_comes_in_front_stays_in_front(tmp_path, frame, head, dressed):
     skin = colour_at(frame, head, LEFT_CHEEK).tolist()
     covered = cv2.rectangle(frame.copy(), (BADGE[0], 312), (BADGE[0] + 35, 360), skin, -1)
     badge = green(paint(tmp_path, [frame, covered], dressed)[1][1, 200:])
-    assert badge[:, : BADGE[0]].sum() > 250 and not badge[:, BADGE[0] + 3 :].any()
+    assert badge[:, : BADGE[0]].sum() > 250
+    assert not badge[:, BADGE[0] + 3 :].any()
 
 
 def test_long_hair_belongs_to_the_body_even_if_the_frame_cuts_it_off(tmp_path):
@@ -129,7 +134,8 @@ def test_a_new_background_is_named_and_left_out(tmp_path, frame, head):
     person = segment_person(frame, head.points[mesh.NOSE_BRIDGE, :2], head.pose.scale, True) > 0.5
     picture = cv2.circle(np.where(person[..., None], frame, np.uint8([40, 60, 200])), BADGE, 16, GREEN, -1)
     painted, result = paint(tmp_path, [frame, frame], picture)
-    assert "in the background" in painted.left_out[0] and overlap(green(result[1]), green(picture)) > 0.8
+    assert "in the background" in painted.left_out[0]
+    assert overlap(green(result[1]), green(picture)) > 0.8
     assert np.abs(result[1] - frame.astype(int))[~grown(green(picture), 12)].max() < 40
 
 
@@ -152,7 +158,8 @@ def test_keyframes_that_disagree_give_one_edge():
 
 def test_a_turn_is_reported_and_further_keyframes_cover_it(tmp_path, caplog):
     caplog.set_level(logging.INFO)
-    clip, reference = shared_clip("keyframes/hat_source.mp4"), read_all(shared_clip("keyframes/hat_reference.mp4"))
+    clip = shared_clip("keyframes/hat_source.mp4")
+    reference = read_all(shared_clip("keyframes/hat_reference.mp4"))
     settings = "clip.start=28", "clip.end=54", f"output.root={tmp_path}"
     tempcons.frame(clip, *settings)
     assert "needs several keyframes: frame=" in caplog.text
@@ -160,8 +167,10 @@ def test_a_turn_is_reported_and_further_keyframes_cover_it(tmp_path, caplog):
     for path in pictures:
         Image.fromarray(reference[int(path.stem)]).save(path)
     painted = tempcons.paint(clip, pictures[0], *settings)
-    [(first, last)], frame_id = painted.poorly_covered, int(painted.next_frame.stem.rpartition("_")[2])
-    assert 33 < first <= frame_id <= last == 53 and "the keyframes don't cover" in caplog.text
+    [(first, last)] = painted.poorly_covered
+    frame_id = int(painted.next_frame.stem.rpartition("_")[2])
+    assert 33 < first <= frame_id <= last == 53
+    assert "the keyframes don't cover" in caplog.text
     source = read_all(clip).astype(int)
     hat = np.abs(reference - source).max(3) > 50
     assert np.abs(np.asarray(Image.open(painted.next_frame)) - source[frame_id])[hat[frame_id]].mean() > 25

@@ -77,9 +77,12 @@ def heads(clip):
 def test_the_video_follows_with_teeth_that_the_keyframe_lacks(tmp_path, frames, heads, style, caplog):
     caplog.set_level(logging.INFO)
     painted, result = paint(tmp_path, frames, [style(frames[0])])
-    assert painted.is_restyled and painted.frame_ids == (0,) and "restyled as a whole" in caplog.text
+    assert painted.is_restyled
+    assert painted.frame_ids == (0,)
+    assert "restyled as a whole" in caplog.text
     mouth = fill_polygon(heads[-1].points[mesh.INNER_LIPS], frames.shape[1:3]) > 0.5
-    still, truth = style(frames[0]), style(frames[-1])
+    still = style(frames[0])
+    truth = style(frames[-1])
     for where in ..., mouth:
         assert distance(result[-1], truth, where) < 0.45 * distance(still, truth, where)
 
@@ -94,7 +97,8 @@ def test_redrawn_eyes_close_with_the_sources(tmp_path, frames, heads):
     clip = [frames[0]] * 3 + [np.asarray(Image.open(closed.result))] * 4
     _, result = paint(tmp_path, clip, [picture], "frame=0")
     green = (result[..., 1] > result[..., 0].astype(int) + 40).sum((1, 2))
-    assert green[0] > 100 and green[-1] < 0.1 * green[0]
+    assert green[0] > 100
+    assert green[-1] < 0.1 * green[0]
 
 
 def test_a_picture_is_registered_by_its_edges_and_completed(tmp_path, frames):
@@ -112,7 +116,8 @@ def test_a_mirrored_frame_is_no_restyled_one(tmp_path):
 
 def test_a_new_background_rests_behind_the_moving_person(tmp_path, frames, heads):
     person = segment_person(frames[0], heads[0].points[mesh.NOSE_BRIDGE, :2], heads[0].pose.scale, True) > 0.5
-    shifted, later = np.roll(frames[0], 20, axis=1), np.roll(person, 20, axis=1)
+    shifted = np.roll(frames[0], 20, axis=1)
+    later = np.roll(person, 20, axis=1)
     wall = np.full_like(frames[0], (200, 190, 170))
     clip = [np.where(mask[..., None], image, wall) for mask, image in ((person, frames[0]), (later, shifted))]
     stripes = np.where(np.arange(360)[:, None] // 12 % 2, np.uint8([30, 60, 200]), np.uint8([30, 160, 200]))
@@ -130,12 +135,13 @@ def test_after_a_cut_frames_without_a_face_are_restyled_and_reported(tmp_path, f
     clip = [*frames[:2], *[other] * 4]
     painted, result = paint(tmp_path, clip, [sepia(frames[0])])
     assert distance(result[-1], sepia(other)) < 0.3 * distance(other, sepia(other))
-    assert (
-        painted.poorly_covered == ((2, 5),) and painted.next_frame.is_file() and "stay as they are" not in caplog.text
-    )
+    assert painted.poorly_covered == ((2, 5),)
+    assert painted.next_frame.is_file()
+    assert "stay as they are" not in caplog.text
     painted, result = paint(tmp_path, clip, [sepia(frames[0]), negative(other)], "frame=0,3")
     assert not painted.poorly_covered
-    assert distance(result[1], sepia(frames[1])) < 3 and distance(result[-1], negative(other)) < 3
+    assert distance(result[1], sepia(frames[1])) < 3
+    assert distance(result[-1], negative(other)) < 3
 
 
 def test_the_filter_restyles_other_takes_and_the_setting_overrides(tmp_path, frames, heads):
@@ -145,7 +151,8 @@ def test_the_filter_restyles_other_takes_and_the_setting_overrides(tmp_path, fra
     [applied] = tempcons.apply(painted.filter, tmp_path / "other.png", f"output.root={tmp_path}")
     assert distance(np.asarray(Image.open(applied.result)), sepia(other)) < 0.3 * distance(other, sepia(other))
     painted, result = paint(tmp_path, frames[:2], [picture], "restyled=false")
-    assert not painted.is_restyled and np.array_equal(result[0][:60, :40], read_all(tmp_path / "clip.mp4")[0][:60, :40])
+    assert not painted.is_restyled
+    assert np.array_equal(result[0][:60, :40], read_all(tmp_path / "clip.mp4")[0][:60, :40])
     with pytest.raises(ConfigError, match="auto, true or false"):
         paint(tmp_path, frames[:2], [picture], "restyled=very")
 
@@ -173,4 +180,5 @@ def test_a_published_result_is_followed(tmp_path):
         source, source.with_name(f"{name}_keyframe.png"), f"output.root={tmp_path}", "clip.num_frames=24"
     )
     scores = score_restyled(read_frames(source), read_frames(painted.result), read_frames(reference))
-    assert painted.frame_ids == (0,) and 1 - scores["error"].sum() / scores["still"].sum() > least
+    assert painted.frame_ids == (0,)
+    assert 1 - scores["error"].sum() / scores["still"].sum() > least

@@ -63,7 +63,8 @@ def test_only_the_paint_is_applied(tmp_path, clip, kind):
     }
     painted = paint(tmp_path, clip, returned[kind], icc_profile=bgr_profile() if kind == "profile" else None)
     result = read_all(painted.result)
-    assert painted.frame_ids == (PAINTED,) and not painted.left_out
+    assert painted.frame_ids == (PAINTED,)
+    assert not painted.left_out
     assert colour_at(result[PAINTED], head, LEFT_CHEEK) == pytest.approx(BLUE, abs=8)
     elsewhere = dot(np.zeros_like(alpha), head, LEFT_CHEEK, 255, 0.4) == 0
     assert np.abs(result.astype(int) - read_all(clip))[:, elsewhere].max() <= 8

@@ -65,7 +65,8 @@ def grid_of(size: tuple[int, ...]) -> Viewport:
 
 def _context(view: View, field: np.ndarray) -> list[np.ndarray]:
     """Return ``CONTEXT`` maps (h, w) of a frame; ``field`` holds each grid sample's position in the keyframe."""
-    size, masks = view.grid.grid, np.zeros((3, *view.grid.grid), np.float32)
+    size = view.grid.grid
+    masks = np.zeros((3, *view.grid.grid), np.float32)
     for points in (view.grid.local(head.points) for head in view.heads):
         masks[0] += silhouette(points, size)
         masks[1] += fill_polygon(points[mesh.OUTER_LIPS], size)
@@ -103,7 +104,8 @@ class Analogy:
     @classmethod
     def fit(cls, view: View, picture: np.ndarray, is_alike: np.ndarray, gain: float) -> Analogy:
         """Fit to a frame and its picture (H, W, 3) float32, within a bool mask (H, W) where both show the same."""
-        features, colours = describe(view, view.positions, slice(None)), picture.reshape(-1, 3)
+        features = describe(view, view.positions, slice(None))
+        colours = picture.reshape(-1, 3)
         # Sample edges and the face more often, because the analogy mostly renders those. The face's extra weight is
         # half that of the whole frame.
         face, lips, openings = features[:, 3:CONTEXT].T
@@ -118,7 +120,8 @@ class Analogy:
         moments = [np.zeros((2, *parameter.shape), np.float32) for parameter in parameters]
         chances = importance.astype(np.float64) + 1e-9
         sampled = random.choice(len(features), SAMPLES, p=chances / chances.sum())
-        features, targets = np.ascontiguousarray(features[sampled]), colours[sampled] / np.float32(128) - 1
+        features = np.ascontiguousarray(features[sampled])
+        targets = colours[sampled] / np.float32(128) - 1
         for step, batch in enumerate(random.integers(SAMPLES, size=(STEPS, BATCH)), 1):
             inputs = np.take(features, batch, 0)
             inputs[:, :CONTEXT] += JITTER * random.standard_normal((BATCH, CONTEXT), np.float32)
@@ -167,7 +170,8 @@ class Analogy:
         """Return the gradients of a smooth L1 loss, which chooses one of two colours where L2 would mix them."""
         *values, result = self._activations(features)
         error = (result - targets).clip(-0.03, 0.03)
-        weights, biases = list[np.ndarray](), list[np.ndarray]()
+        weights = list[np.ndarray]()
+        biases = list[np.ndarray]()
         for value, weight in zip(values[::-1], self.weights[::-1], strict=True):
             weights.insert(0, value.T @ error)
             biases.insert(0, np.ones(len(error), np.float32) @ error)

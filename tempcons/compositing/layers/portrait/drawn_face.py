@@ -39,7 +39,8 @@ class DrawnFace:
 
     def lids(self, head: Head, view: Viewport) -> np.ndarray:
         """Return a soft mask (h, w) of closed eyes. Warping alone would leave a slit through which the iris shows."""
-        weight, margin = np.zeros(view.grid, np.float32), LID_MARGIN * head.pose.scale / view.step
+        weight = np.zeros(view.grid, np.float32)
+        margin = LID_MARGIN * head.pose.scale / view.step
         for eye, closing in zip(mesh.OPENINGS[1:], self.movements(head)[1:], strict=True):
             if closing > 0:
                 inside = np.zeros(view.grid, np.uint8)
@@ -53,7 +54,8 @@ class DrawnFace:
         box = Viewport.around(head.points[np.concatenate(mesh.OPENINGS)], frame.shape, 3 * LID_MARGIN * head.pose.scale)
         if not min(box.size) or not self.weight:
             return
-        part, recoloured = image[box.slices], cv2.transform(frame[box.slices].astype(np.float32), self.colours)
+        part = image[box.slices]
+        recoloured = cv2.transform(frame[box.slices].astype(np.float32), self.colours)
         inside = blur(fill_polygon(box.local(head.points[mesh.INNER_LIPS]), box.size), 0.012 * head.pose.scale)
         opacity = self.weight * (1 - box.from_crop(in_front(head.masks, hair=False), head.quad))
         part += (opacity * inside * self.movements(head)[0])[..., None] * (recoloured - part)

@@ -136,7 +136,8 @@ def _choose(sprites: Sequence[Sprite], observed: Observation) -> list[tuple[Spri
     for index, sprite in enumerate(sprites):
         if sprite.scene:
             posed = sprite.posed_field(observed.head, observed.view)
-            source, weights = sample(sprite.scene.source, posed), sample(sprite.scene.masks, posed)[..., 3] + 1e-3
+            source = sample(sprite.scene.source, posed)
+            weights = sample(sprite.scene.masks, posed)[..., 3] + 1e-3
             difference = gray(np.abs(observed.image - source)) / (gray(observed.image + source) + 30)
             error = np.average(difference, weights=weights)
             costs[index] += (6 if sprite.on_body else 1) * error

@@ -156,7 +156,8 @@ def _uncut(sprite: Sprite, scene: Scene, field: np.ndarray) -> float:
 
 def _light(image: np.ndarray, source: np.ndarray, weights: np.ndarray, exposure: np.ndarray) -> np.ndarray:
     """Return the smooth ratio (h, w, 3) of the frame to the keyframe's source: one colour, and local shadows."""
-    offset, prior = COLOUR_OFFSET * weights.sum(), COLOUR_PRIOR * GRID_EYES_PX**2
+    offset = COLOUR_OFFSET * weights.sum()
+    prior = COLOUR_PRIOR * GRID_EYES_PX**2
     new, old = (np.tensordot(weights, pixels, 2) + offset + prior for pixels in (image / exposure, source))
     overall = exposure * new / old
     shading = np.log((gray(image) + SHADOW_OFFSET) / (gray(source * overall) + SHADOW_OFFSET))
@@ -169,9 +170,11 @@ def _occluders(observed: Observation, source: np.ndarray, person: np.ndarray) ->
 
     An occluder comes from outside. A new area that lies wholly on the head is a part that a turn has revealed.
     """
-    new, old = cv2.transform(observed.image, OPPONENT), cv2.transform(source, OPPONENT)
+    new = cv2.transform(observed.image, OPPONENT)
+    old = cv2.transform(source, OPPONENT)
     nearby = np.ones((9, 9), np.uint8)
-    low, high = cv2.erode(old, nearby), cv2.dilate(old, nearby)
+    low = cv2.erode(old, nearby)
+    high = cv2.dilate(old, nearby)
     # Opponent colours may be negative, so either factor may give the bound.
     high = cv2.max(HIGHLIGHT_FACTOR * high, SHADOW_FACTOR * high)
     low = cv2.min(HIGHLIGHT_FACTOR * low, SHADOW_FACTOR * low)
@@ -179,7 +182,8 @@ def _occluders(observed: Observation, source: np.ndarray, person: np.ndarray) ->
     skull = observed.view.local(observed.head.pose.to_image(SKULL * [1, 0, 1]))[:2].astype(np.float32)
     distance = cv2.magnitude(*cv2.split(pixel_grid(person.shape) - skull))
     off_head = distance > HEAD_RADIUS * observed.head.pose.scale / observed.view.step
-    is_inside, core = grown(person > 0.5, -MIN_DEPTH), grown(novelty > NOVELTY_RAMP[1], -CORE_RADIUS)
+    is_inside = grown(person > 0.5, -MIN_DEPTH)
+    core = grown(novelty > NOVELTY_RAMP[1], -CORE_RADIUS)
     is_novel = grown(grown(novelty > NOVELTY_RAMP[0], -MIN_RADIUS), MIN_RADIUS) & ((observed.person > 0.5) | is_inside)
     is_novel = connected_to(connected_to(is_novel, core & off_head & (observed.person > 0.5)), core & is_inside)
     if not is_novel.any():

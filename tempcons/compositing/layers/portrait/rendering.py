@@ -23,7 +23,8 @@ SOFTNESS_TOLERANCE = 1.3  # estimates of the blur in equally sharp frames can di
 
 def render_part(chosen: list[tuple[Sprite, float]], observed: Observation, frame: FrameBuffer, amount: float) -> float:
     """Render weighted sprites of the head or of the body, and return their coverage."""
-    head, (sprites, weights) = observed.head, zip(*chosen, strict=True)
+    head = observed.head
+    sprites, weights = zip(*chosen, strict=True)
     placements = [_place(sprite, observed) for sprite in sprites]
     observed, placements = _cropped(observed, sprites, placements)
     view = observed.view
@@ -31,7 +32,8 @@ def render_part(chosen: list[tuple[Sprite, float]], observed: Observation, frame
     film_softness = SOFTNESS_TOLERANCE * head.pose.scale * np.dot(weights, [sprite.softness for sprite in sprites])
     softness = np.sqrt(max(observed.softness**2 - film_softness**2, 0))
     film = camera_blur(film, softness, head.velocity * (0 if sprites[0].on_body else 0.5))
-    before, opacity = frame.read(view.slices), cv2.extractChannel(film, 3)
+    before = frame.read(view.slices)
+    opacity = cv2.extractChannel(film, 3)
     base = _without_person(before, frame, observed, list(zip(sprites, weights, placements, strict=True)))
     colour = cv2.cvtColor(film, cv2.COLOR_RGBA2RGB)
     if (grain := estimate_grain(_stripes(before))) > MIN_GRAIN:
@@ -62,7 +64,8 @@ def _cropped(
     for sprite, placement in zip(sprites, placements, strict=True):
         film = sample(sprite.film, placement.field - sprite.corner.astype(np.float32))
         changed |= (channel_max(np.abs(film)) + placement.removed) > 0.01
-    box, view = Viewport.around(bounding_box(changed), changed.shape, margin=4), observed.view
+    box = Viewport.around(bounding_box(changed), changed.shape, margin=4)
+    view = observed.view
     size = np.minimum(np.multiply(box.size, view.step), view.size - view.step * np.array([box.top, box.left])).tolist()
     cropped = Viewport(view.left + view.step * box.left, view.top + view.step * box.top, tuple(size), view.step)
     observed = observed._replace(view=cropped)
@@ -77,7 +80,9 @@ def _without_person(
     pixels: np.ndarray, frame: FrameBuffer, observed: Observation, placed: list[tuple[Sprite, float, Placement]]
 ) -> np.ndarray:
     """Put the background in place of the person where weighted sprites redraw the outline; (H, W, 3) uint8."""
-    background, total, removed = pixels, 0.0, np.zeros_like(observed.person)
+    background = pixels
+    total = 0.0
+    removed = np.zeros_like(observed.person)
     for sprite, weight, placement in placed:
         if sprite.scene and sprite.scene.plate and placement.removed.any():
             plate = sprite.scene.plate.behind(
@@ -97,7 +102,9 @@ def _place(sprite: Sprite, observed: Observation) -> Placement:
     """Place a sprite by optical flow or, if it comes from a filter file and has no scene, by the head pose alone."""
     if sprite.scene:
         return place(sprite, sprite.scene, observed)
-    head, view, nothing = observed.head, observed.view, np.zeros_like(observed.person)
+    head = observed.head
+    view = observed.view
+    nothing = np.zeros_like(observed.person)
     light = np.full_like(observed.image, sprite.exposure(head))
     field = sprite.with_features(sprite.posed_field(head, view), head, view)
     return Placement(field, light, observed.in_front, person=nothing, removed=nothing, coverage=1.0)
@@ -112,7 +119,8 @@ def _warp(sprite: Sprite, placement: Placement, observed: Observation) -> np.nda
     light: np.ndarray = cv2.cvtColor(placement.light, cv2.COLOR_RGB2RGBA)
     # If the sprite doesn't turn with the face, its eyes are in the wrong place. Fade it out around the eyes.
     if slip := sprite.slip(observed.head.pose):
-        band, size = np.abs(load_template().shape[:, 1] - 0.15) < 0.45, (len(sprite.film), sprite.film.shape[1])
+        band = np.abs(load_template().shape[:, 1] - 0.15) < 0.45
+        size = (len(sprite.film), sprite.film.shape[1])
         film_eyes = sample(silhouette(sprite.points[band, :2] - sprite.corner, size), field)
         frame_eyes = silhouette(view.local(observed.head.points[band]), view.grid)
         eyes = np.maximum(cv2.dilate(film_eyes, np.ones((1, 9))), frame_eyes)

@@ -71,7 +71,8 @@ class Restyled:
 
 def render_restyled(key: Restyled, view: View) -> tuple[np.ndarray, np.ndarray, float]:
     """Return a frame (H, W, 3) float32 in a keyframe's style, the weight (h, w) of its picture, and the coverage."""
-    grid, limits = view.grid, np.array(view.grid.size[::-1], np.float32) - 1
+    grid = view.grid
+    limits = np.array(view.grid.size[::-1], np.float32) - 1
     camera = cv2.transform(view.positions, key.plate.locate(RgbBuffer(view.pixels)))
     is_free = blur(1 - grown(view.person > 0.3, 2).astype(np.float32), 1)
     field, _ = _refined(key.background, view, camera, is_free, BACKGROUND_PASSES)
@@ -96,12 +97,14 @@ def render_restyled(key: Restyled, view: View) -> tuple[np.ndarray, np.ndarray, 
         colour = cv2.blendLinear(sample(figure.cel.colour, positions, cv2.INTER_CUBIC), colour, *weights)
         opacity = grid.downsample(opacity)
         unmatched += opacity * (mismatch - unmatched)
-        field, coverage = field + opacity[..., None] * (to_source - field), min(coverage, person_coverage)
+        field = field + opacity[..., None] * (to_source - field)
+        coverage = min(coverage, person_coverage)
     detail = cv2.extractChannel(colour, 3) * gray(view.pixels.astype(np.float32))
     image = cv2.add(cv2.cvtColor(colour, cv2.COLOR_RGBA2RGB), cv2.merge([detail] * 3))
     weight = np.ascontiguousarray(grid.upsample(unmatched))
     if len(index := np.flatnonzero(weight > 0.03)):
-        colours, flat = key.analogy(describe(view, field, index)), image.reshape(-1, 3)
+        colours = key.analogy(describe(view, field, index))
+        flat = image.reshape(-1, 3)
         warped = np.take(flat, index, 0)
         flat[index] = warped + weight.ravel()[index, None] * (colours - warped)
     for figure, head in people:
@@ -144,7 +147,8 @@ def _refined(
 ) -> tuple[np.ndarray, float]:
     """Refine a field (h, w, 2) by the optical flow within a mask (h, w); return it, and the visible fraction."""
     for sigma, level, stiffness in passes:
-        current, source = structure(view.small, sigma) * near, _on_grid(cel.source, field, view.grid)
+        current = structure(view.small, sigma) * near
+        source = _on_grid(cel.source, field, view.grid)
         flow, visible = correspond(current, structure(source, sigma) * near, level)
         support = _on_grid(cel.maps, follow(field, flow), view.grid)[..., 0]
         evidence = support * ramp(blur(np.abs(current), 1.5), (0.05, 0.35))
@@ -156,7 +160,8 @@ def _mismatch(cel: Cel, view: View, field: np.ndarray) -> np.ndarray:
     """Return a soft mask (h, w) of where a frame differs from a cel's source."""
     source = _on_grid(cel.source, field, view.grid)
     _, added, tolerance = cv2.split(_on_grid(cel.maps, field, view.grid))
-    error, square = blur(view.small - source, 0.8), np.ones((3, 3), np.uint8)
+    error = blur(view.small - source, 0.8)
+    square = np.ones((3, 3), np.uint8)
     error -= blur(error, 12).clip(-LIGHT_CHANGE, LIGHT_CHANGE)
     contrast = cv2.min(*(cv2.morphologyEx(image, cv2.MORPH_GRADIENT, square) for image in (view.small, source)))
     excess = cv2.dilate(channel_max(np.abs(error)) / (tolerance * (1 + gray(contrast) / EDGE_CONTRAST)), square)

@@ -22,7 +22,8 @@ from tempcons.faces.raster import rasterise
 from tempcons.faces.template import load_template
 
 # In head coordinates: the centre of the cranium, and the joint about which the head turns.
-SKULL, NECK = np.array([0, -0.4, 1.15]), np.array([0, 1.5, 1.4])
+SKULL = np.array([0, -0.4, 1.15])
+NECK = np.array([0, 1.5, 1.4])
 SKULL_RADIUS = 1.55  # radius of the skull with its hair, in eye distances
 # Control points on the torso, in eye distances from the neck.
 TORSO = np.array([(x, y) for x in (-5, -2.5, -1, 1, 2.5, 5) for y in (1.4, 3, 7)])
@@ -140,7 +141,8 @@ class Sprite:
         """
         if opening_weights is None:
             opening_weights = ~self.covered * (1 - self.slip(head.pose) * np.array([0, 1, 1]))
-        template, weights = load_template(), (_feature_weights() * opening_weights[:, None]).max(0)
+        template = load_template()
+        weights = (_feature_weights() * opening_weights[:, None]).max(0)
         triangles = template.triangles[template.is_face]
         raster = rasterise(view.local(head.points), triangles[weights[triangles].any(1)], view.grid)
         on_mesh = raster.interpolate(np.column_stack([self.points[:, :2], weights]))
