@@ -180,7 +180,8 @@ def apply(
     from tempcons.tools.filters.catalogue import find_filter
     from tempcons.tools.filters.settings import parse_settings
 
-    names, paths = ([given] if isinstance(given, str | Path) else given for given in (filters, clips))
+    names = [filters] if isinstance(filters, str | Path) else filters
+    paths = [clips] if isinstance(clips, str | Path) else clips
     stacked = stack([find_filter(str(name)) for name in names])
     return list(apply_to_all(stacked, [Path(path).expanduser() for path in paths], parse_settings(settings)))
 

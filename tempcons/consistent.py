@@ -18,7 +18,7 @@ if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
     from torch import Tensor, nn
 
     from tempcons.consistency.driver import Phases
-    from tempcons.consistency.method import Outcome
+    from tempcons.consistency.setup.method import Outcome
     from tempcons.networks.image_generator import Sampler
 
 
@@ -73,7 +73,8 @@ class Consistent:
 
         if self._origin is None:
             raise InputError("save", "this result has no report of its own", "copy the folder of its run instead")
-        check_folder(folder := Path(folder).expanduser())
+        folder = Path(folder).expanduser()
+        check_folder(folder)
         with explain_unwritable():
             if not isinstance(self._origin, Path):
                 write_outcome(folder, self._origin, report_of(self._origin, "codes"))
@@ -132,7 +133,7 @@ def make_consistent(
         >>> result = tempcons.make_consistent(generator, codes)  # doctest: +SKIP
         >>> result.metrics["e_warp_reduction"]  # doctest: +SKIP
     """
-    from tempcons.consistency.method import set_up
+    from tempcons.consistency.setup.method import set_up
     from tempcons.networks.device import explain_memory
     from tempcons.networks.module_generator import unwrapped
     from tempcons.networks.render import render_images
@@ -145,7 +146,9 @@ def make_consistent(
     tuned = unwrapped(outcome.last.generator)
     refined = outcome.last.codes.to(codes.device)
     frames = render_images(tuned, refined, method.family.device)
-    flows = None if (flows := outcome.flows) is None else flows.to(codes.device)
+    flows = outcome.flows
+    if flows is not None:
+        flows = flows.to(codes.device)
     return Consistent(refined, tuned, frames, outcome.metrics, outcome.direct.frame_ids.tolist(), outcome, flows)
 
 
@@ -171,7 +174,8 @@ def load(folder: str | Path, generator: nn.Module | str | Path | None = None, la
     from tempcons.networks.render import device_of, render_images
 
     device = device_of(generator)
-    stored = read_result(folder := Path(folder).expanduser(), generator, layer, device)
+    folder = Path(folder).expanduser()
+    stored = read_result(folder, generator, layer, device)
     codes = stored.codes.to(device)
     frames = render_images(stored.generator, codes, codes.device)
     origin = folder.resolve() if stored.metrics else None
@@ -200,6 +204,6 @@ def prepare_phases(
         >>> phases = tempcons.prepare_phases(generator, codes)
         >>> pl.Trainer(devices=1, max_epochs=2).fit(phases.latent_phase(), phases.pairs())  # doctest: +SKIP
     """
-    from tempcons.consistency.method import set_up
+    from tempcons.consistency.setup.method import set_up
 
     return set_up(generator, codes, settings, source, sample_codes).phases

@@ -101,7 +101,8 @@ def id_ranges(ids: Iterable[int]) -> str:
 
 def first_few(items: Sequence[str], count: int = 5) -> str:
     """Join the first items of a list for a message, and count the others."""
-    return "; ".join(items[:count]) + f"; and {len(items) - count} more" * (len(items) > count)
+    shown = "; ".join(items[:count])
+    return f"{shown}; and {len(items) - count} more" if len(items) > count else shown
 
 
 def check_number(name: str, value: float | None, low: float = -math.inf, above: bool = False) -> None:

@@ -151,7 +151,7 @@ def test_out_of_domain(base):
     ["recipe=tempcons edit=nada_elf inversion=restyle_psp", "residual_motion=true inversion=e4e stitch=tuned"],
 )
 def test_the_motion_step_reaches_the_delivered_video(base, settings):
-    tuning = ["stitch.tuning.steps=1"] * ("tuned" in settings)
+    tuning = ["stitch.tuning.steps=1"] if "tuned" in settings else []
     metrics, steps, _ = run(base, "moved", *settings.split(), *tuning)
     assert "motion" in steps
     assert metrics["moved"]["distance"] != metrics["phase2"]["distance"]

@@ -79,10 +79,12 @@ def test_a_cpu_repeats_the_run_of_a_gpu(tmp_path):
         with a_gpu():
             run(tmp_path / "gpu", *settings)
     for name in ("edit", "phase1", "phase2"):
-        (cpu_inputs, cpu_frames), (gpu_inputs, gpu_frames) = (stage(tmp_path / side, name) for side in ("cpu", "gpu"))
+        cpu_inputs, cpu_frames = stage(tmp_path / "cpu", name)
+        gpu_inputs, gpu_frames = stage(tmp_path / "gpu", name)
         assert cpu_inputs == gpu_inputs, name
         assert np.abs(cpu_frames - gpu_frames).max() <= 1, name
-    trained, direct = (stage(tmp_path / "cpu", name)[1] for name in ("phase2", "edit"))
+    trained = stage(tmp_path / "cpu", "phase2")[1]
+    direct = stage(tmp_path / "cpu", "edit")[1]
     assert np.abs(cpu_frames - gpu_frames).mean() < 0.25 * np.abs(trained - direct).mean()
 
 

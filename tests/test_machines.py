@@ -143,6 +143,7 @@ def test_threads_spin_only_where_nothing_else_runs(tmp_path, monkeypatch, load, 
         (tmp_path / "load").write_text(load, encoding="utf-8")
     monkeypatch.setattr(command, "LOAD", tmp_path / "load")
     monkeypatch.setattr("os.nice", lambda by: 0, raising=False)
-    monkeypatch.setattr("os.environ", settings := {})
+    settings = {}
+    monkeypatch.setattr("os.environ", settings)
     command.spin_if_idle()
     assert ("GOMP_SPINCOUNT" in settings) == spins

@@ -150,9 +150,8 @@ def test_a_weak_prompt_is_strengthened_and_one_that_does_not_show_is_named(
     monkeypatch.setattr(prompt_check, "measure_change", lambda part, *_: measured[part.strength > 1])
     checked = prompt_check.check_prompts(compose(f"edit={prompt}"), person, context)
     assert checked.edit.parts[0].strength == strength
-    assert [warning in record.message for record in caplog.records if record.levelname == "WARNING"] == [True] * bool(
-        warning
-    )
+    matches = [warning in record.message for record in caplog.records if record.levelname == "WARNING"]
+    assert matches == ([True] if warning else [])
 
 
 def test_long_hair_is_not_made_bald(person, context, monkeypatch, caplog):

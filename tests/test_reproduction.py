@@ -134,7 +134,8 @@ def test_a_users_beard_mapper_and_the_literal_recipe_complete_a_row(folder, caps
 
 @pytest.mark.parametrize(("number", "needed"), [("1", "nada-zombie"), ("2", "latent-transformer-eyeglasses")])
 def test_the_weights_of_a_whole_table_are_fetched(folder, capsys, monkeypatch, number, needed):
-    monkeypatch.setattr("tempcons.commands.weights.fetch", (fetched := []).extend)
+    fetched = []
+    monkeypatch.setattr("tempcons.commands.weights.fetch", fetched.extend)
     ended = run(printed(f"fetch --for .*table{number}"), folder, capsys)
     assert needed in fetched
     assert all(registry.entry(name).sources for name in fetched)

@@ -44,7 +44,8 @@ def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, c
         "min_sharpness=0",  # the guard would undo both phases of these random networks
     )
     with random_weights(tmp_path / "weights"), few_open_files():
-        pipeline.run_pipeline(parsed(*settings), folder := tmp_path / "run")
+        folder = tmp_path / "run"
+        pipeline.run_pipeline(parsed(*settings), folder)
     steps = {step["step"]: Path(step["path"]) for step in json.loads((folder / "manifest.json").read_bytes())["steps"]}
     assert all(any(steps[name].glob(f"*{PACKED}")) for name in ("align", "edit", "target")), "workers had to decode"
     epochs = pd.read_csv(folder / "epochs.csv")

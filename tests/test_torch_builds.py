@@ -45,7 +45,8 @@ def make_demo(venv: Path, *variables: str) -> subprocess.CompletedProcess:
 
 def installer_calls(venv: Path, *variables: str, fails: bool = False) -> list[str]:
     """Run ``make demo``, and return the calls of pip and uv that succeeded, apart from the one that installs uv."""
-    (calls := venv / "bin" / "calls").write_bytes(b"")
+    calls = venv / "bin" / "calls"
+    calls.write_bytes(b"")
     process = make_demo(venv, *variables)
     assert bool(process.returncode) == fails, process.stderr
     return [call for call in calls.read_text("utf-8").splitlines() if " pip " in call and not call.endswith(" uv")]

@@ -29,7 +29,8 @@ def test_the_commands_run_and_print_what_is_shown(tmp_path, capsys, monkeypatch)
     [[logs]] = commands("wandb sync")
     assert len(runs) == 3
     assert len(actions) == 3
-    monkeypatch.setattr("tempcons.run.sweep.dashboard.save", save := Mock(return_value=""))  # it needs an account
+    save = Mock(return_value="")
+    monkeypatch.setattr("tempcons.run.sweep.dashboard.save", save)  # it needs an account
     printed = []
     with own_folder(tmp_path), random_weights(tmp_path / "weights"), contextlib.chdir(tmp_path):
         for arguments in runs:

@@ -9,7 +9,7 @@
 # The values that depend on the domain are in conf/domain.
 # ${oc.select:NAME,VALUE} is the value NAME from the edit's or the family's file. If that file has none, it is VALUE.
 recipe: tempcons
-# The furthest that phase 1 may move a code, in standard deviations of W (consistency/step_size.py).
+# The furthest that phase 1 may move a code, in standard deviations of W (consistency/additions/step_size.py).
 alpha: ${oc.select:edit.recipes.tempcons.alpha,0.12}
 lambda_photo: ${domain.tempcons.lambda_photo}
 lambda_eps: 1.0  # the paper's value, 10, also damps the head's motion

@@ -85,10 +85,8 @@ def shortened(path: str, count: int | None, side: int | None, copy: Path) -> str
 
 def compare(args: argparse.Namespace, scratch: Path) -> dict[str, dict[str, float]]:
     """Return the scores of the edit and of each method's result."""
-    original, edited = (
-        shortened(getattr(args, name), args.frames, args.size, scratch / f"{name}.mkv")
-        for name in ("original", "edited")
-    )
+    original = shortened(args.original, args.frames, args.size, scratch / "original.mkv")
+    edited = shortened(args.edited, args.frames, args.size, scratch / "edited.mkv")
     folders = setting("output.root", scratch), setting("output.cache", scratch / "cache")
     bench.compile_package(ROOT)
     transcodes = [bench.timed_transcode(edited, scratch)[bench.PROCESSOR] for _ in range(3)]

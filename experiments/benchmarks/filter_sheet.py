@@ -52,7 +52,8 @@ def tracked_frame(clips: Path, person: str, commercial_use: bool) -> tuple[np.nd
 
 def colour_changes(before: np.ndarray, after: np.ndarray, head: Head) -> tuple[float, float]:
     """Return the CIE76 differences of the most changed ``VISIBLE_AREA``, and of the bare skin's median colour."""
-    before, after = (cv2.cvtColor(image / np.float32(255), cv2.COLOR_RGB2Lab) for image in (before, after))
+    before = cv2.cvtColor(before / np.float32(255), cv2.COLOR_RGB2Lab)
+    after = cv2.cvtColor(after / np.float32(255), cv2.COLOR_RGB2Lab)
     largest = np.sort(np.linalg.norm(after - before, axis=2), axis=None)[-round(VISIBLE_AREA * head.pose.scale**2) :]
     skin = np.max([fill_polygon(head.points[part], before.shape[:2]) for part in BARE_SKIN], axis=0) > 0.5
     return float(largest.mean()), float(np.linalg.norm(np.median(after[skin], 0) - np.median(before[skin], 0)))
@@ -65,7 +66,8 @@ def render_sheet(name: str, clips: Path, people: Sequence[str]) -> tuple[np.ndar
     changes = []
     for person in people:
         pixels, tracked = tracked_frame(clips, person, filter_.commercial_use)
-        Renderer(filter_.layers).render(0, frame := RgbBuffer(pixels), [tracked])
+        frame = RgbBuffer(pixels)
+        Renderer(filter_.layers).render(0, frame, [tracked])
         changes.append(colour_changes(pixels, frame.pixels, tracked.head))
         quad = 1.25 * tracked.head.quad - 0.25 * tracked.head.quad.mean(0)
         tile = cv2.warpAffine(

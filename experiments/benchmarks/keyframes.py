@@ -61,9 +61,9 @@ def score_frames(*videos: list[np.ndarray]) -> pd.DataFrame:
         small = (cv2.resize(frame, (SCORE_PX, SCORE_PX), interpolation=cv2.INTER_AREA) for frame in frames)
         source, ours, theirs = (blur(frame.astype(np.float32), 1.5) for frame in small)
         theirs -= np.median(theirs - source, (0, 1))  # its tint of the whole frame is no edit
-        wanted, missing, made = (
-            gray(cv2.absdiff(*pair)) for pair in ((theirs, source), (theirs, ours), (ours, source))
-        )
+        wanted = gray(cv2.absdiff(theirs, source))
+        missing = gray(cv2.absdiff(theirs, ours))
+        made = gray(cv2.absdiff(ours, source))
         threshold = threshold or np.percentile(wanted, 99.7) / 4
         edit = cv2.morphologyEx((wanted > threshold).view(np.uint8), cv2.MORPH_OPEN, np.ones((5, 5)))
         spill = made[cv2.dilate(edit, np.ones((25, 25))) == 0].mean()

@@ -26,7 +26,9 @@ class SteadyScorer:
         self.source = self._small(source)
         pairs = {name: zip(self.source, self.source[gap:], strict=False) for name, gap in GAPS.items()}
         self.flows = {name: [_flow_and_mask(*pair) for pair in pairs[name]] for name in GAPS}
-        self.source_errors, self.edit_change, self.edit_detail = self._errors(source), self._change(edit), _detail(edit)
+        self.source_errors = self._errors(source)
+        self.edit_change = self._change(edit)
+        self.edit_detail = _detail(edit)
 
     def flicker(self, video: np.ndarray) -> dict[str, float]:
         """Return the two warping errors."""

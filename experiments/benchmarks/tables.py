@@ -79,7 +79,8 @@ def published_jobs(options: Options) -> Iterator[Job]:
 
     def commands(name: str, folder: Path) -> list[Command]:
         edit, *methods = PUBLISHED[name]
-        source, *theirs = (str(options.clip(f"{name}_{method}")) for method in ("source", *methods))
+        source = str(options.clip(f"{name}_source"))
+        theirs = [str(options.clip(f"{name}_{method}")) for method in methods]
         compared = source, str(folder / "run" / "latest" / VIDEO), *theirs, *options.folders(folder / "compared")
         run = options.run(f"{name}_source", folder / "run", f"edit={edit}")
         return [run, ["-m", "tempcons", "compare", *compared, "--names", "tempcons", *methods]]

@@ -37,7 +37,8 @@ def draw_ink_wash(frame: np.ndarray) -> np.ndarray:
 def painted_tiles(clip: Path, keyframe: np.ndarray, caption: str) -> list[np.ndarray]:
     """Return the tiles of a keyframe (H, W, 3) uint8, and of the clip that follows it."""
     with TemporaryDirectory() as folder:
-        Image.fromarray(keyframe).save(picture := Path(folder, "keyframe.png"))
+        picture = Path(folder, "keyframe.png")
+        Image.fromarray(keyframe).save(picture)
         result = tempcons.paint(clip, picture, f"output.root={folder}", f"clip.num_frames={FRAMES.stop}").result
         still = read_tiles(result, range(1), caption).repeat(len(FRAMES), 0)
         square = Image.fromarray(keyframe[:, COLUMNS])

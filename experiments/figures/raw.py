@@ -36,12 +36,13 @@ def save_job(path: Path, job: str, rows: Iterable[Row], commit: str, machine: st
 
 def measured_commit(checkout: Path) -> str:
     """Return the last commit that changed what is measured; raise InputError if that has uncommitted changes."""
-    changes, commit = (
-        subprocess.run(
-            ["git", *command, "--", *MEASURED_PATHS], cwd=checkout, capture_output=True, text=True, check=False
-        )
-        for command in (["status", "--porcelain"], ["log", "-1", "--format=%h", "--abbrev=7"])
-    )
+
+    def git(*arguments: str) -> subprocess.CompletedProcess[str]:
+        command = ["git", *arguments, "--", *MEASURED_PATHS]
+        return subprocess.run(command, cwd=checkout, capture_output=True, text=True, check=False)
+
+    changes = git("status", "--porcelain")
+    commit = git("log", "-1", "--format=%h", "--abbrev=7")
     if changes.stdout or commit.returncode:
         raise InputError("figures", f"the code in {checkout} is not that of a commit", "commit it with git first")
     return commit.stdout.strip()

@@ -49,7 +49,8 @@ KEPT = {"followed": "followed", "sharpness": "sharpness", "coarse_detail": "coar
 
 def with_changes(rows: pd.DataFrame) -> pd.DataFrame:
     """Add each warping error's relative change from the direct edit of the same job and seed, as ``COLUMN_change``."""
-    errors, keys = ([name for name in names if name in rows] for names in (ERRORS, ("job", "seed")))
+    errors = [name for name in ERRORS if name in rows]
+    keys = [name for name in ("job", "seed") if name in rows]
     direct = rows[errors].where(rows.method == "direct").groupby([rows[key] for key in keys]).transform("first")
     return rows.join((rows[errors] / direct - 1).add_suffix("_change"))
 
@@ -144,7 +145,8 @@ def median_cells(runs: pd.DataFrame) -> Row:
 def cases_table(rows: pd.DataFrame) -> str:
     """Format the median of each method, then the result of each edit, and then its delivered video if there is one."""
     rows = with_changes(rows)
-    methods = {title: median_cells(runs) for name, title in METHODS.items() if len(runs := rows[rows.method == name])}
+    measured = [name for name in METHODS if name in set(rows.method)]
+    methods = {METHODS[name]: median_cells(rows[rows.method == name]) for name in measured}
     edits = {f"`{edit}`, `{clip}`": runs for (edit, clip), runs in rows.groupby(["edit", "clip"])}
     tables = [
         markdown(f"median of {rows.job.nunique()} runs", methods),

@@ -69,7 +69,8 @@ def generated_dataset(
     proxy_codes += 2.5 * torch.rand(PROXY_IMAGES, 1, 1) * (torch.rand(PROXY_IMAGES, 1, 1) < BLINK_FRACTION) * closed
     sources = images.split(BATCH), (proxy.synthesis(batch).clamp(-1, 1) for batch in proxy_codes.split(TRAIN_BATCH))
     features = [torch.cat([encoder.features_with_details(batch) for batch in source]) for source in sources]
-    x, y = (torch.cat([source - source.mean(0) for source in pair]) for pair in (features, [codes, proxy_codes]))
+    x = torch.cat([source - source.mean(0) for source in features])
+    y = torch.cat([source - source.mean(0) for source in [codes, proxy_codes]])
     return x, y[:, : len(encoder.levels)]
 
 

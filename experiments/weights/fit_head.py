@@ -96,7 +96,8 @@ def main() -> None:
     torch.manual_seed(0)
     generator, mean = load_base(2 * HEAD_SIZE)
     samples = render_samples(generator, sample_codes(generator, mean, args.portraits, args.count))
-    training, held_out = (tuple(part[index] for part in samples) for index in (slice(HELD_OUT, None), slice(HELD_OUT)))
+    training = tuple(part[HELD_OUT:] for part in samples)
+    held_out = tuple(part[:HELD_OUT] for part in samples)
 
     head = OutputHead(samples[0].shape[1], generator.style_dim)
     initialise_head(head, samples[0])

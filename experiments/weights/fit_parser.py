@@ -114,7 +114,8 @@ def held_out_iou(parser: HeadParser, frames: LabelledFrames) -> dict[str, float]
     )
     predicted = torch.cat([parser(batch) for batch in images.split(BATCH)]) > 0
     true = masks > 0.5
-    intersection, union = (((weights > 0.1) & mask).sum((0, 2, 3)) for mask in (predicted & true, predicted | true))
+    intersection = ((weights > 0.1) & (predicted & true)).sum((0, 2, 3))
+    union = ((weights > 0.1) & (predicted | true)).sum((0, 2, 3))
     return {
         name: round(value, 3) for name, value in zip(CLASSES, (intersection / union).tolist(), strict=True) if value > 0
     }

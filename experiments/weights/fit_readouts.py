@@ -76,9 +76,8 @@ def main() -> None:
     extra = 0.5 * torch.rand(FACES, 1, 1)
     projections = torch.randn(FACES, len(weight))
     presence = gradients(features, codes + (0.4 + extra) * edit, weight.expand(FACES // 2, -1), metric)
-    present, absent = (
-        gradients(features, codes + strength * edit, projections, metric) for strength in (0.9 + extra, -0.2)
-    )
+    present = gradients(features, codes + (0.9 + extra) * edit, projections, metric)
+    absent = gradients(features, codes - 0.2 * edit, projections, metric)
     probes, directions = (
         flat.unflatten(1, edit.shape) for flat in fit_probes(presence.mean(0), present, absent, num_appearance)
     )

@@ -70,7 +70,7 @@ def main() -> None:
     folder = learn_style(source, args.steps, context, args.faces, start, args.detail_steps, clips=clips)
     style = read_style(folder / STYLE_FILE, family.name)
     assert style.frame_filter is not None
-    licence = LICENCE + "; trained on FFHQ, CC BY-NC-SA 4.0" * bool(clips)
+    licence = f"{LICENCE}; trained on FFHQ, CC BY-NC-SA 4.0" if clips else LICENCE
     # Not a copy, as the header names the card.
     save_style(args.out, style.differences, style.frame_filter, family.name, licence, style.size)
     print(f"style: {args.out}\npreview: {folder / PREVIEW_FILE}")

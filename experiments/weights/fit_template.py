@@ -36,7 +36,8 @@ RIGID_FALLOFF = 0.55
 
 def to_head_coordinates(points: np.ndarray) -> np.ndarray:
     """Normalise a mesh (468, 3): origin between the eyes, upright, and an eye distance of 1."""
-    left, right = (points[eye].mean(0) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE))
+    left = points[mesh.LEFT_EYE].mean(0)
+    right = points[mesh.RIGHT_EYE].mean(0)
     distance = np.linalg.norm(right - left)
     x = (right - left) / distance
     y = points[mesh.CHIN] - points[mesh.FOREHEAD]

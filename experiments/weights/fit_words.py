@@ -102,7 +102,8 @@ def main() -> None:
             torch.manual_seed(int(path.stem))
             write_shard(path, generator, mean, network)
     bank = [load_file(path) for path in shards]
-    codes, features = (torch.cat([shard[name] for shard in bank]) for name in ("codes", "features"))
+    codes = torch.cat([shard["codes"] for shard in bank])
+    features = torch.cat([shard["features"] for shard in bank])
 
     torch.manual_seed(0)
     basis = code_basis(generator, mean)

@@ -94,9 +94,8 @@ class People:
         quad = head_quad(points)
         masks = Masks(*cv2.split(parse(load_parser(), resized_square(head_crop(image, quad), MASK_PX))))
         skin = unwrap(visible_skin(masks), map_mesh(source_to_crop(quad, MASK_PX), points)).clip(0, 1)
-        projected, frontal = (
-            signed_areas(append_rings(mesh_points), template.triangles) for mesh_points in (points, template.shape)
-        )
+        projected = signed_areas(append_rings(points), template.triangles)
+        frontal = signed_areas(append_rings(template.shape), template.triangles)
         facing = self.chart.per_triangle(
             (projected / template.pose_of(points).scale ** 2 / frontal.clip(1e-4)).clip(0, 2)
         )

@@ -32,7 +32,8 @@ def invert_real_people(data: Path, work: Path, context: Context) -> list[Inverte
     ]
     with tarfile.open(data / "ffhq128/ffhq128.tar") as archive:
         for number in (*OPEN_EYES, *CLOSED_EYES):
-            archive.extract(name := f"{number:05}.jpg", work / "portraits", filter="data")
+            name = f"{number:05}.jpg"
+            archive.extract(name, work / "portraits", filter="data")
             clips.append(invert(work / "portraits" / name, context, number in CLOSED_EYES))
     return clips
 

@@ -61,7 +61,8 @@ def sketch(images: Tensor) -> Tensor:
     """Pencil lines and light shading on paper, of images in [-1, 1]."""
     gray = smooth(rgb_to_grayscale((images + 1) / 2))
     shading = 1 - 0.4 * (1 - tone(blur(gray, 1))) ** 1.5
-    ink, paper = (torch.tensor(colour).view(1, 3, 1, 1) for colour in (INK, PAPER))
+    ink = torch.tensor(INK).view(1, 3, 1, 1)
+    paper = torch.tensor(PAPER).view(1, 3, 1, 1)
     return torch.lerp(ink, paper, paper_between_lines(gray) * shading) * 2 - 1
 
 

@@ -80,7 +80,8 @@ class Access:
         if (transport := request.transport) is None:
             return False
         if transport not in self._own_connections:
-            client, server = (transport.get_extra_info(end) for end in ("peername", "sockname"))
+            client = transport.get_extra_info("peername")
+            server = transport.get_extra_info("sockname")
             if client and await asyncio.to_thread(is_own_connection, client[:2], server[:2]):
                 self._own_connections.add(transport)
         return transport in self._own_connections
@@ -117,6 +118,7 @@ def _load_token(path: Path) -> str:
     path.parent.mkdir(parents=True, exist_ok=True)
     # Only its owner can read a temporary file.
     with tempfile.NamedTemporaryFile("w", encoding="ascii", dir=path.parent, delete=False) as file:
-        file.write(new_token := secrets.token_hex(TOKEN_BYTES))
+        new_token = secrets.token_hex(TOKEN_BYTES)
+        file.write(new_token)
     os.replace(file.name, path)
     return new_token

@@ -86,7 +86,10 @@ class ChosenFace:
     async def choose_poster(self, part: range) -> None:
         """Choose the best of the frames that follow the one in which the face was found."""
         candidates = range(self.poster, min(self.poster + POSTER_FRAMES, len(self._frames)))
-        heads = {frame: tracked.head() for frame in candidates if (tracked := await self.heads.at(frame))}
+        heads = {}
+        for frame in candidates:
+            if tracked := await self.heads.at(frame):
+                heads[frame] = tracked.head()
         if heads:
             self.poster = min(heads, key=lambda frame: (frame not in part, frontal_cost(heads[frame])))
             self.inapplicable_edits -= {"glasses_off"} if heads[self.poster].masks.shows_glasses else set()

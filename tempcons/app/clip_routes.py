@@ -112,7 +112,8 @@ class ClipRoutes:
     async def face(self, request: web.Request) -> web.Response:
         """Return a small square with the face of ``person`` in the frame ``id``."""
         session = self._session(request)
-        for person, choices in await session.edits([request.query["person"]]):
+        if edits := await session.edits([request.query["person"]]):
+            person, choices = edits[0]
             return _picture_response(await render_portrait(session, _frame_id(request, session), person, choices))
         raise InputError("page", "First choose the face to edit")
 
@@ -169,10 +170,12 @@ class ClipRoutes:
         """Return the edits of ``person`` as a filter file."""
         session = self._session(request)
         label = self._workspace.library.label
-        for person, choices in await session.edits([request.query["person"]]):
+        if edits := await session.edits([request.query["person"]]):
+            person, choices = edits[0]
             resolved = await person.resolve_all(choices)
-            for choice in resolved.replacements:
-                finding = f"“{label(choice.name)}” can't be a filter, because it needs a run on this video"
+            if resolved.replacements:
+                title = label(resolved.replacements[0].name)
+                finding = f"“{title}” can't be a filter, because it needs a run on this video"
                 raise InputError("page", finding, "turn it off to save the other edits")
             return await download_filter(resolved.filters, [label(choice.name) for choice in choices], self._workspace)
         raise InputError("page", "First choose the face to edit")

@@ -89,7 +89,8 @@ def files_for_text(texts: Sequence[str], family: str) -> list[str]:
     from tempcons.editing.parse import parse_stack
     from tempcons.editing.prompts import check_texts
 
-    check_texts(edit := parse_stack(texts, family))
+    edit = parse_stack(texts, family)
+    check_texts(edit)
     return edit.official_weights()
 
 

@@ -62,9 +62,10 @@ def plan_run(session: Session, settings: Sequence[str]) -> Plan:
     Raises:
         ConfigError: a setting could name code to run, which only the server's own command line may.
     """
-    for setting in filter(NAMES_CODE.search, settings):
-        finding = f"{setting[:80]} could name code to run"
-        raise ConfigError("page", finding, "give targets, interpolations and config folders to tempcons app itself")
+    for setting in settings:
+        if NAMES_CODE.search(setting):
+            finding = f"{setting[:80]} could name code to run"
+            raise ConfigError("page", finding, "give targets, interpolations and config folders to tempcons app itself")
     values = dict(setting.partition("=")[::2] for setting in settings)
     names = edits_in(values)
     people = len(session.opened.boxes) if values.get("align.face") == "all" else values.get("people", "").count("@")

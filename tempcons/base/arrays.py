@@ -177,7 +177,8 @@ def estimate_flow(a: np.ndarray, b: np.ndarray, scale: float = 1.0, guess: np.nd
     size = size_of(a)
     factor = max(scale, MIN_FLOW_PX / min(size))
     reduced = round(factor * size[0]), round(factor * size[1])
-    a, b = (cv2.convertScaleAbs(resized(luma(image), reduced)) for image in (a, b))
+    a = cv2.convertScaleAbs(resized(luma(a), reduced))
+    b = cv2.convertScaleAbs(resized(luma(b), reduced))
     start = None if guess is None else resized_flow(guess, reduced)
     return resized_flow(dis_flow(a, b, "light", finest_level=0, guess=start), size)
 
@@ -196,14 +197,20 @@ def fine_flow(a: np.ndarray, b: np.ndarray, guess: np.ndarray | None = None) -> 
         guess: a flow that is right to about two pixels; None takes :func:`coarse_flow`.
     """
     flow = coarse_flow(a, b) if guess is None else guess
-    a, b = (fast_blur(luma(image).astype(np.float32), NOISE_SIGMA_PX) for image in (a, b))
-    a, b = (grey - fast_blur(grey, WINDOW_SIGMA_PX) for grey in (a, b))  # a change of brightness would look like motion
-    dx, dy = (cv2.Sobel(a, -1, x, 1 - x, ksize=1, scale=0.5) for x in (1, 0))
-    xx, yy = (fast_blur(gradient**2, WINDOW_SIGMA_PX) + MIN_GRADIENT**2 for gradient in (dx, dy))
+    a = fast_blur(luma(a).astype(np.float32), NOISE_SIGMA_PX)
+    b = fast_blur(luma(b).astype(np.float32), NOISE_SIGMA_PX)
+    # A change of brightness would look like motion.
+    a = a - fast_blur(a, WINDOW_SIGMA_PX)
+    b = b - fast_blur(b, WINDOW_SIGMA_PX)
+    dx = cv2.Sobel(a, -1, 1, 0, ksize=1, scale=0.5)
+    dy = cv2.Sobel(a, -1, 0, 1, ksize=1, scale=0.5)
+    xx = fast_blur(dx**2, WINDOW_SIGMA_PX) + MIN_GRADIENT**2
+    yy = fast_blur(dy**2, WINDOW_SIGMA_PX) + MIN_GRADIENT**2
     xy = fast_blur(dx * dy, WINDOW_SIGMA_PX)
     determinant = xx * yy - xy**2
     for _ in range(ITERATIONS):
         difference = a - warp(b, flow, sharp=True)
-        x, y = (fast_blur(gradient * difference, WINDOW_SIGMA_PX) / determinant for gradient in (dx, dy))
+        x = fast_blur(dx * difference, WINDOW_SIGMA_PX) / determinant
+        y = fast_blur(dy * difference, WINDOW_SIGMA_PX) / determinant
         flow = flow + cv2.merge([yy * x - xy * y, xx * y - xy * x]).clip(-MAX_STEP_PX, MAX_STEP_PX)
     return flow

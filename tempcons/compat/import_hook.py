@@ -23,7 +23,8 @@ def current_module(name: str) -> str | None:
     if name in PACKAGES:
         return PACKAGES[name]
     parent, _, child = name.rpartition(".")
-    return f"{current}.{child}" if parent and (current := current_module(parent)) else None
+    current = parent and current_module(parent)
+    return f"{current}.{child}" if current else None
 
 
 def _warn(old: str, new: str) -> None:

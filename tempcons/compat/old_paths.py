@@ -64,7 +64,7 @@ MODULES = {
     "filters.people": "tools.filters.people_renderer",
     "filters.stored_layers": "compositing.stack",
     "frames": "base.frames",
-    "method": "consistency.method",
+    "method": "consistency.setup.method",
     "metrics.evaluate": "consistency.metrics.evaluate",
     "metrics.ewarp": "consistency.metrics.ewarp",
     "metrics.quality": "consistency.metrics.quality",
@@ -109,6 +109,10 @@ SUBFOLDERS = {
         paint scalp smooth_skin strands surface tan wrinkles""",
     "compositing.replacement": """blinks detail glasses_removal mask morph paste propagation regions smoothing
         stitch_tuning""",
+    "consistency.additions": """frame_links frame_mapper motion motion_mapper patches registered_mean sharpness_guard
+        solved_residuals step_size target""",
+    "consistency.monitoring": "curves mask_images measuring validation",
+    "consistency.setup": "checks method plausibility",
     "faces.masks": "covering hair hands open_parser parsing skin_model wide_crop",
     "faces.tracking": "appearance frame_edge head_tracking search selection stillness survey",
 }
@@ -150,11 +154,11 @@ RENAMED = {
         "mean_of": "compat.metrics.running_mean",
         "share": "safe_ratio",
     },
-    "consistency.patches": {"is_face_step": "is_centre_step"},
-    "consistency.target": {
+    "consistency.additions.patches": {"is_face_step": "is_centre_step"},
+    "consistency.additions.target": {
         "consistent_change": "compat.target.solve_correction",
         "least_squares": "compat.target.least_squares",
-        "small_video": "consistency.solved_residuals.downscale_video",
+        "small_video": "consistency.additions.solved_residuals.downscale_video",
         "with_change": "compat.target.add_change",
     },
     "editing.config": {"KINDS": "compat.editing.KINDS"},

@@ -8,10 +8,10 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from tempcons.base.frames import Frames
+from tempcons.consistency.additions.solved_residuals import downscale_video
+from tempcons.consistency.additions.target import averaged, target_frames
 from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.settings import Recipe
-from tempcons.consistency.solved_residuals import downscale_video
-from tempcons.consistency.target import averaged, target_frames
 from tempcons.networks.phase_networks import PhaseNetworks
 
 

@@ -64,7 +64,8 @@ def correspond(frame: np.ndarray, source: np.ndarray, finest_level: int = 0) -> 
     ends = pixel_grid(frame.shape) + forward
     backward = sample(dense_flow(source, frame, 1), ends)
     warped = sample(source, ends)
-    error, lengths = (flow @ np.ones(2, np.float32) for flow in ((forward + backward) ** 2, forward**2 + backward**2))
+    error = (forward + backward) ** 2 @ np.ones(2, np.float32)
+    lengths = (forward**2 + backward**2) @ np.ones(2, np.float32)
     tolerance = ROUND_TRIP_RELATIVE * lengths + 4 * ROUND_TRIP_ABSOLUTE  # the backward flow has half the resolution
     unlike = blur((frame - warped) ** 2, 2) / (blur(frame**2 + warped**2, 2) + 0.02)
     return Correspondence(forward, 1 / (1 + (error / tolerance) ** 2 + np.square(np.square(unlike / 0.35))))

@@ -123,7 +123,8 @@ class Viewport:
         half_variance = self.upsample(cv2.transform(fraction * (1 - fraction), np.full((1, 2), 0.25)))
         laplacian = cv2.Laplacian(cv2.cvtColor(warped, cv2.COLOR_RGBA2GRAY), cv2.CV_32F)
         # Uint8 has no negative values, so the brightening and the darkening are computed separately.
-        brighter, darker = (cv2.multiply(laplacian, half_variance, scale=sign, dtype=cv2.CV_8U) for sign in (-1, 1))
+        brighter = cv2.multiply(laplacian, half_variance, scale=-1, dtype=cv2.CV_8U)
+        darker = cv2.multiply(laplacian, half_variance, scale=1, dtype=cv2.CV_8U)
         return cv2.subtract(cv2.add(warped, cv2.merge([brighter] * 4)), cv2.merge([darker] * 4))
 
 
@@ -158,7 +159,8 @@ def estimate_softness(frame: FrameBuffer, points: np.ndarray) -> float:
     if min(view.size) < 3:
         return MIN_SOFTNESS_PX
     grey = cv2.cvtColor(frame.read(view.slices), cv2.COLOR_RGB2GRAY).astype(np.float32)
-    sharp, soft = (np.hypot(*np.gradient(image)) for image in (grey, blur(grey, PROBE_PX)))
+    sharp = np.hypot(*np.gradient(grey))
+    soft = np.hypot(*np.gradient(blur(grey, PROBE_PX)))
     edges = sharp >= np.percentile(sharp, EDGE_PERCENTILE)
     ratio = (sharp[edges].mean() + 1e-6) / (soft[edges].mean() + 1e-6)
     variance = PROBE_PX**2 / max(ratio**2 - 1, 1e-3) - 1 / 2  # central differences and the pixels' area blur too

@@ -1,18 +1,23 @@
 """The paper's method: two phases that remove the flicker from the video that a generator renders from latent codes.
 
-Read it in this order:
+The paper is in five files. Read them in this order:
 
-1. ``edited_video``: what the phases take and return.
-2. ``pairs`` and ``flow_masks``: the frame pairs, their optical flow and their masks (Section 3.2).
-3. ``losses``, ``latent_phase`` and ``generator_phase``: the equations, and the two phases (Section 3.3).
-4. ``driver``: runs both phases, and then the ``motion`` step.
-   ``method`` sets them up for any generator, and ``result_file`` stores their result.
-5. ``metrics``: E_warp (Eq. 9), and the measures that are reported with it.
+1. ``pairs``: ``AnchorPairDataModule`` samples an anchor and one other frame (Section 3.2).
+2. ``flow_masks``: ``FlowMaskCallback`` computes their optical flow and masks (Section 3.2).
+3. ``losses``: the equations.
+4. ``latent_phase``: ``LatentMLPPhase`` refines the codes (Section 3.3).
+5. ``generator_phase``: ``GeneratorTunePhase`` tunes the generator (Section 3.3).
 
-``recipe=tempcons`` adds ``target``, ``added_losses``, ``motion_mapper``, ``frame_mapper``, ``solved_residuals``,
-``step_size``, ``sharpness_guard``, ``patches`` and ``part_masks`` to the paper. ``curves``, ``validation`` and
-``mask_images`` record a training. ``registered_mean`` (with ``frame_links``) and ``solver`` remove
-flicker without a generator: both can solve a target, and the second also serves ``tempcons steady``.
+``driver`` then runs both phases on an ``edited_video``, with the ``settings`` of a recipe. ``phase`` has what the two
+modules share, and ``training`` gives each to a Trainer.
+
+The folders hold the rest:
+
+- ``additions``: what ``recipe=tempcons`` adds to the paper. Its two losses are in ``added_losses``.
+- ``metrics``: E_warp (Eq. 9), and the measures that are reported with it.
+- ``monitoring``: validation and training curves.
+- ``setup``: builds the method from settings, for any generator.
+- ``solver``: removes flicker without a generator. It can solve a target, and also serves ``tempcons steady``.
 
 This folder may import ``networks`` and ``base``. It knows nothing of faces, video files, editing or a run.
 """

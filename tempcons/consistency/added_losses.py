@@ -48,7 +48,7 @@ class AddedLoss(nn.Module, ABC):
 
 
 class TargetLoss(AddedLoss):
-    """The distance to the target video: the phase's own start, or a solved one (:mod:`tempcons.consistency.target`).
+    """The distance to the target video: the phase's own start, or a solved one (:mod:`.additions.start`).
 
     Args:
         pixels: the weight of the root mean square error. LPIPS hardly sees smooth blotches, and its gradient is noisy.

@@ -19,29 +19,29 @@ from torch import Tensor, nn
 
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.events import CurvePoint, emit
-from tempcons.consistency.curves import (
+from tempcons.consistency.additions.motion import fit_motion, move_frames
+from tempcons.consistency.additions.sharpness_guard import GuardOutcome, last_sharp_state, report_blur
+from tempcons.consistency.additions.solved_residuals import RIDGE_SCALE, calm_residuals, solve_residuals
+from tempcons.consistency.additions.step_size import CodeUnit
+from tempcons.consistency.additions.target import target_frames
+from tempcons.consistency.edited_video import EditedVideo, Rendering
+from tempcons.consistency.flow_masks import FlowMaskCallback
+from tempcons.consistency.generator_phase import GeneratorTunePhase
+from tempcons.consistency.latent_phase import LatentMLPPhase, build_mapper
+from tempcons.consistency.monitoring.curves import (
     CurveRecord,
     ValidationSchedule,
     load_curve,
     validation_metrics,
     validation_point,
 )
-from tempcons.consistency.edited_video import EditedVideo, Rendering
-from tempcons.consistency.flow_masks import FlowMaskCallback
-from tempcons.consistency.generator_phase import GeneratorTunePhase
-from tempcons.consistency.latent_phase import LatentMLPPhase, build_mapper
-from tempcons.consistency.mask_images import MaskImages
-from tempcons.consistency.measuring import Measurements
-from tempcons.consistency.motion import fit_motion, move_frames
+from tempcons.consistency.monitoring.mask_images import MaskImages
+from tempcons.consistency.monitoring.measuring import Measurements
+from tempcons.consistency.monitoring.validation import MONITORED
 from tempcons.consistency.pairs import AnchorPairDataModule, PairDataset
 from tempcons.consistency.phase import ConsistencyPhase
 from tempcons.consistency.settings import PHASES, PhaseSettings, Recipe
-from tempcons.consistency.sharpness_guard import GuardOutcome, last_sharp_state, report_blur
-from tempcons.consistency.solved_residuals import RIDGE_SCALE, calm_residuals, solve_residuals
 from tempcons.consistency.stage_names import MOVED
-from tempcons.consistency.step_size import CodeUnit
-from tempcons.consistency.target import target_frames
-from tempcons.consistency.validation import MONITORED
 from tempcons.errors import ConfigError
 from tempcons.networks.phase_networks import PhaseNetworks
 from tempcons.networks.render import render_frames

@@ -8,10 +8,10 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from tempcons.consistency.additions.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.flow_masks import RenderedPair
 from tempcons.consistency.losses import cycle_loss, local_regularisation_loss, outside_mask_loss, photometric_loss
 from tempcons.consistency.pairs import Batch, stack_pair
-from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
 from tempcons.errors import ConfigError

@@ -4,15 +4,15 @@ import torch
 from torch import Tensor, nn
 
 from tempcons.base.warp import downscale
+from tempcons.consistency.additions.frame_mapper import FrameMapper
+from tempcons.consistency.additions.motion_mapper import WARM_UP, MotionMapper
+from tempcons.consistency.additions.patches import TrainingPatch
+from tempcons.consistency.additions.step_size import CodeUnit
 from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.frame_mapper import FrameMapper
 from tempcons.consistency.losses import cycle_loss, photometric_loss, residual_loss, update_codes
-from tempcons.consistency.motion_mapper import WARM_UP, MotionMapper
 from tempcons.consistency.pairs import NO_IMAGES, Batch, stack_pair
-from tempcons.consistency.patches import TrainingPatch
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
-from tempcons.consistency.step_size import CodeUnit
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.perceptual import FeatureDistance

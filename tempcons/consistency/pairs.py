@@ -10,9 +10,9 @@ from torch import Tensor
 from torch.utils.data import DataLoader, Dataset, DistributedSampler
 
 from tempcons.base.frames import Frames
+from tempcons.consistency.additions.patches import is_centre_step
 from tempcons.consistency.edited_video import AnchorWindow, EditedVideo
-from tempcons.consistency.patches import is_centre_step
-from tempcons.consistency.validation import ValidationPairs
+from tempcons.consistency.monitoring.validation import ValidationPairs
 from tempcons.networks.training.processes import collate_by_value
 
 Batch = dict[str, Tensor]

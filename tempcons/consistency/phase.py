@@ -13,11 +13,11 @@ from torch import Tensor, nn
 from tempcons.base.frames import Frames, to_frames
 from tempcons.base.runtime.process_state import use_driver_check
 from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
+from tempcons.consistency.additions.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.flow_masks import FlowMaskCallback, PairFlow, RenderedPair
+from tempcons.consistency.monitoring.validation import ValidationPairs
 from tempcons.consistency.pairs import NO_IMAGES, AnchorPairDataModule, Batch, stack_pair
-from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.settings import PhaseSettings, Recipe
-from tempcons.consistency.validation import ValidationPairs
 from tempcons.errors import ConfigError
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.module_generator import unwrapped
@@ -100,7 +100,8 @@ class ConsistencyPhase(PartialCheckpointModule):
     ) -> tuple[RenderedPair, PairFlow]:
         """Wrap the rendered images (2B, 3, H, W) of a batch, and compute their flow and masks."""
         pair = RenderedPair(images, patch.pixels(self.flow_masks.size), self.lpips, self.recipe.lambda_l1)
-        inputs, unoccluded = (stack_pair(batch[name]) if name in batch else None for name in ("input", "unoccluded"))
+        inputs = stack_pair(batch["input"]) if "input" in batch else None
+        unoccluded = stack_pair(batch["unoccluded"]) if "unoccluded" in batch else None
         return pair, self.flow_masks(pair, inputs, unoccluded)
 
     def added_losses(self, pair: RenderedPair, batch: Batch, flow: PairFlow | None = None) -> dict[str, Tensor]:

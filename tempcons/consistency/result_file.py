@@ -180,7 +180,9 @@ def _original(path: Path, header: dict[str, Any], generator: nn.Module | str | P
         return load_generator(Path(generator).expanduser()).generator
     if generator is not None:
         return copy_of(generator)
-    name, size = ((header["generator"] or {}).get(key) for key in ("name", "size"))
+    published = header["generator"] or {}
+    name = published.get("name")
+    size = published.get("size")
     if name not in SIZES:
         remedy = "pass it as generator=: the module, or the path of a StyleGAN2 checkpoint"
         raise InputError("load", f"{path} was made with a generator of your own", remedy)

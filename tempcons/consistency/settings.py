@@ -66,7 +66,8 @@ class PhaseSettings:
 
     def with_rates_times(self, factor: float) -> "PhaseSettings":
         """Return these settings with all learning rates multiplied."""
-        kernel_lr, noise_lr = (rate and factor * rate for rate in (self.kernel_lr, self.noise_lr))
+        kernel_lr = self.kernel_lr and factor * self.kernel_lr
+        noise_lr = self.noise_lr and factor * self.noise_lr
         return replace(self, lr=factor * self.lr, kernel_lr=kernel_lr, noise_lr=noise_lr)
 
 
@@ -75,7 +76,7 @@ class Recipe:
     """Loss weights (Eq. 3, 5, 8) and training settings for one edit."""
 
     recipe: str  # label for logs and tables; it has no effect on training
-    alpha: float  # step size of the code update (Eq. 2); see :mod:`.step_size`
+    alpha: float  # step size of the code update (Eq. 2); see :mod:`.additions.step_size`
     lambda_photo: float  # photometric loss (Eq. 1)
     lambda_eps: float  # flow consistency (Eq. 3, 5, 8)
     lambda_rf: float  # size of the residuals (Eq. 4); phase 1
@@ -86,7 +87,9 @@ class Recipe:
     lambda_target: float  # distance to the target video; not in the paper
     lambda_sharp: float  # local detail lost relative to the direct edit; not in the paper
     min_sharpness: float = 0.0  # relative to the direct edit; a phase that ends below it is partly undone
-    target_solver: Literal["registered_mean", "steady"] = "registered_mean"  # see :mod:`tempcons.consistency.target`
+    target_solver: Literal["registered_mean", "steady"] = (
+        "registered_mean"  # see :mod:`tempcons.consistency.additions.target`
+    )
     target_anchor: float  # how strongly the target ties distant frames together; 0 only removes flicker
     target_data: float  # how strongly the target is tied to the direct edit
     target_pixels: float = (
@@ -97,7 +100,7 @@ class Recipe:
     fixed_anchor: bool = False
     typical_anchor: bool = False  # a run's anchor is a typical, sharp frame; otherwise the middle one
     rare_frames: bool = False  # every third step prefers the frames that few others resemble
-    residual_motion: bool = False  # a last warp gives the result the motion of its source; see :mod:`.motion`
+    residual_motion: bool = False  # a last warp gives the result the motion of its source; see :mod:`.additions.motion`
     pairs_per_step: int  # batch size in frame pairs, per device
     regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number
     # each step of phase 2 pulls the weights back towards the original ones, by this times lambda_r
@@ -110,7 +113,7 @@ class Recipe:
     mask_eps: bool = True  # L_eps is weighted by M^vis, as in the released code; otherwise it covers all pixels
     mask_parts: bool = True  # eyes and mouth count as occluded while they open or close; not in the paper
     detach_masks: bool  # stop gradients at the masks; otherwise masking out pixels also lowers the loss
-    # Where phase 1 starts: at the direct edit ("zero"), near it ("random"), or at :mod:`.solved_residuals`, which bring
+    # Where phase 1 starts: at the direct edit ("zero"), near it ("random"), or at solved residuals, which bring
     # it close to a solved target ("solved") or make it change little ("calm"). "calm" acts like "solved" if no motion
     # step is possible. Both act like "zero" with the mapper "levels", and "solved" also does without a target.
     mapper_init: Literal["zero", "random", "solved", "calm"]

@@ -42,8 +42,9 @@ def parse_edit(values: dict[str, Any], family: str, catalogue: Catalogue = BUNDL
     if not parts:
         raise ConfigError("config", "edit.stack names no edits", "write, for example, edit.stack=[smile,beard:0.5]")
     known = {*EDIT_FIELDS, *EDITOR_SETTINGS, *catalogue.names("family"), *(name for part in parts for name in part)}
-    for name in values.keys() - known:
-        raise ConfigError("config", f"no setting {where}.{name}", near_names(str(name), known))
+    for name in values:
+        if name not in known:
+            raise ConfigError("config", f"no setting {where}.{name}", near_names(str(name), known))
     edits = [_parse_single(part, family, catalogue, where) for part in parts]
     edit_values = {name: value for name, value in values.items() if name in EDIT_FIELDS}
     edit_values |= {"name": "+".join(edit.name for edit in edits), "stack": edits}
@@ -84,10 +85,10 @@ def _parse_single(values: dict[str, Any], family: str, catalogue: Catalogue, whe
 def _check_names(names: set[str], component: Component, where: str) -> None:
     """Raise ConfigError for a name at the top of an edit's file that is neither the edit's nor its editor's."""
     # An editor that is named at the top of the file checks these names itself.
-    if TARGET not in names:
-        for name in names - set(component.parameters()):
-            known = [*EDIT_FIELDS, *TIMES, *component.parameters()]
-            raise ConfigError("config", f"no setting {where}.{name}", near_names(str(name), known))
+    if TARGET not in names and (unknown := names - set(component.parameters())):
+        name = unknown.pop()
+        known = [*EDIT_FIELDS, *TIMES, *component.parameters()]
+        raise ConfigError("config", f"no setting {where}.{name}", near_names(str(name), known))
 
 
 def _stack_item(item: str, shared: dict[str, Any], catalogue: Catalogue) -> list[dict[str, Any]]:
@@ -104,8 +105,9 @@ def _stack_item(item: str, shared: dict[str, Any], catalogue: Catalogue) -> list
         return [values | {"name": Path(path).name}]  # with its suffix, it is never the name of a bundled edit
     known = [option for option in catalogue.names("edit") if option != "stack"]
     requests = parse_text(item, known).requests
-    for request in (request for request in requests if request.edit not in known and not request.is_prompt):
-        raise ConfigError("config", f"edit.stack: no edit {request.edit!r}", near_names(request.edit, known))
+    for request in requests:
+        if request.edit not in known and not request.is_prompt:
+            raise ConfigError("config", f"edit.stack: no edit {request.edit!r}", near_names(request.edit, known))
     return _parts(requests, shared, catalogue)
 
 

@@ -75,9 +75,11 @@ class LinearTextModel:
         self.record = asset.record
         self.levels = asset.config["levels"]
         self.mobility = torch.tensor(asset.config["ease"])
-        self.mean, self.basis, self.axes, self.slope, self.std = (
-            asset.tensors[name] for name in ("mean", "basis", "axes", "slope", "spread")
-        )
+        self.mean = asset.tensors["mean"]
+        self.basis = asset.tensors["basis"]
+        self.axes = asset.tensors["axes"]
+        self.slope = asset.tensors["slope"]
+        self.std = asset.tensors["spread"]
 
     def coordinates(self, codes: Tensor) -> Tensor:
         """Return the coordinates (levels, K) of the mean of codes (T, L, D) in the basis, relative to the mean code."""

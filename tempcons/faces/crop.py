@@ -56,7 +56,8 @@ def centre_and_axis(landmarks: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     eyes, eye_to_eye, eye_to_mouth = face_axes(landmarks)
     x = eye_to_eye - rot90(eye_to_mouth)
     x = x / np.linalg.norm(x, axis=-1, keepdims=True)
-    width, height = (np.linalg.norm(vector, axis=-1, keepdims=True) for vector in (eye_to_eye, eye_to_mouth))
+    width = np.linalg.norm(eye_to_eye, axis=-1, keepdims=True)
+    height = np.linalg.norm(eye_to_mouth, axis=-1, keepdims=True)
     half = np.maximum(2.0 * width, 1.8 * height)
     return eyes + CENTRE_BELOW_EYES * eye_to_mouth, x * half
 

@@ -133,6 +133,7 @@ def _merge_overlapping(faces: list[Detection]) -> list[Detection]:
         group = [best, *(face for face, overlap in zip(remaining[1:], overlaps, strict=True) if overlap > MERGE_IOU)]
         remaining = [face for face, overlap in zip(remaining[1:], overlaps, strict=True) if overlap <= MERGE_IOU]
         scores = [face.score for face in group]
-        box, points = (np.average([getattr(face, name) for face in group], 0, scores) for name in ("box", "points"))
+        box = np.average([face.box for face in group], 0, scores)
+        points = np.average([face.points for face in group], 0, scores)
         merged.append(Detection(box, best.score, points))
     return merged

@@ -107,12 +107,14 @@ def opening(points: np.ndarray, contour: np.ndarray) -> np.ndarray:
     """Return the central gap (...) of lips or eyelids, relative to the face's height, for meshes (..., 468, 3)."""
     upper = contour[len(contour) // 4]
     lower = contour[3 * len(contour) // 4]
-    gap, height = (points[..., a, :] - points[..., b, :] for a, b in ((upper, lower), (FOREHEAD, CHIN)))
+    gap = points[..., upper, :] - points[..., lower, :]
+    height = points[..., FOREHEAD, :] - points[..., CHIN, :]
     return np.linalg.norm(gap, axis=-1) / np.linalg.norm(height, axis=-1)
 
 
 def expression(points: np.ndarray) -> np.ndarray:
     """Return the mouth's opening and width (..., 2) for meshes (..., 468, 3); a difference of 1 is clearly visible."""
-    corners, eyes = (points[..., a, :] - points[..., b, :] for a, b in (OUTER_LIPS[[0, 10]], EYE_CORNERS))
+    corners = points[..., OUTER_LIPS[0], :] - points[..., OUTER_LIPS[10], :]
+    eyes = points[..., EYE_CORNERS[0], :] - points[..., EYE_CORNERS[1], :]
     width = np.linalg.norm(corners, axis=-1) / np.linalg.norm(eyes, axis=-1)
     return np.stack([opening(points, INNER_LIPS) / 0.1, width / 0.1], axis=-1)

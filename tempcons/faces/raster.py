@@ -31,7 +31,8 @@ class Raster:
     def interpolate(self, values: np.ndarray, outside: float = 0.0) -> np.ndarray:
         """Render per-vertex values (N, C) as a float32 image (H, W, C), linearly within each triangle."""
         # With the triangles on the last axis, NumPy's inner loops are long.
-        (x, y), corners = (array.T.take(self.triangles.T, axis=1) for array in (self.points, values))
+        x, y = self.points.T.take(self.triangles.T, axis=1)
+        corners = values.T.take(self.triangles.T, axis=1)
         (ax, bx), (ay, by) = x[1:] - x[0], y[1:] - y[0]
         along_a, along_b = corners[:, 1] - corners[:, 0], corners[:, 2] - corners[:, 0]
         determinant = ax * by - ay * bx
@@ -70,7 +71,8 @@ def fragments(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) 
     Farther triangles come first. The arguments are those of :func:`rasterise`. All scan lines are computed at once,
     which is several times as fast as one OpenCV call per triangle.
     """
-    xs, ys = (points[:, axis].astype(np.float64).take(triangles.T) for axis in (0, 1))
+    xs = points[:, 0].astype(np.float64).take(triangles.T)
+    ys = points[:, 1].astype(np.float64).take(triangles.T)
     is_front = (xs[1] - xs[0]) * (ys[2] - ys[0]) > (ys[1] - ys[0]) * (xs[2] - xs[0])
     order = np.flatnonzero(is_front & (ys.max(0) > 0) & (ys.min(0) < size[0]))
     if points.shape[1] == 3:
@@ -94,7 +96,8 @@ def fragments(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) 
 
 def _enumerate_intervals(starts: np.ndarray, stops: np.ndarray, limit: int) -> tuple[np.ndarray, np.ndarray]:
     """Enumerate the integers of [0, limit) in intervals [start, stop); return their interval indices and values."""
-    first, last = (np.ceil(ends).clip(0, limit).astype(np.intp) for ends in (starts, stops))
+    first = np.ceil(starts).clip(0, limit).astype(np.intp)
+    last = np.ceil(stops).clip(0, limit).astype(np.intp)
     counts = last - first
     interval = np.repeat(np.arange(len(counts)), counts)
     return interval, np.arange(len(interval)) - (np.cumsum(counts) - last)[interval]

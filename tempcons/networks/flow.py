@@ -54,7 +54,8 @@ class OpenCVFlow(FlowNetwork):
     def pair(self, a: Tensor, b: Tensor) -> tuple[Tensor, Tensor]:
         """Return (F_{a->b}, F_{b->a}) for images (B, 3, H, W) in [-1, 1]."""
         check_images(a, "images")
-        gray_a, gray_b = ([luma(frame) for frame in to_frames(images)] for images in (a, b))
+        gray_a = [luma(frame) for frame in to_frames(a)]
+        gray_b = [luma(frame) for frame in to_frames(b)]
         with ThreadPoolExecutor(2) as pool:
             flows = np.stack(list(pool.map(self.estimate, gray_a + gray_b, gray_b + gray_a)))
         forward, backward = torch.from_numpy(flows).permute(0, 3, 1, 2).contiguous().to(a).chunk(2)

@@ -38,7 +38,9 @@ def checked_size(module: nn.Module, code: Tensor, other: Tensor) -> tuple[int, i
         other: a second code, which is rendered between two calls, and in one batch with the first.
     """
     with torch.no_grad():
-        first, _, again = (_render(module, one[None].clone()).clone() for one in (code, other, code))
+        first = _render(module, code[None].clone()).clone()
+        _render(module, other[None].clone())
+        again = _render(module, code[None].clone()).clone()
         in_batch = _render(module, torch.stack([other, code]))[1:]
     name = type(module).__name__
     if not (largest := first.abs().max().item()) <= MAX_OVERSHOOT:

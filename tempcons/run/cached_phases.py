@@ -12,10 +12,10 @@ from tempcons.base.cache import component_key
 from tempcons.base.frames import Frames, Positions
 from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.consistency.added_losses import losses_of_phase
-from tempcons.consistency.curves import replay_curve
 from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import EditedVideo, Rendering
-from tempcons.consistency.measuring import Measurements
+from tempcons.consistency.monitoring.curves import replay_curve
+from tempcons.consistency.monitoring.measuring import Measurements
 from tempcons.consistency.settings import Recipe
 from tempcons.networks.context import Context
 from tempcons.networks.weights.assets import load_state, save_state

@@ -8,7 +8,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from tempcons.consistency.checks import checked_codes
+from tempcons.consistency.setup.checks import checked_codes
 from tempcons.errors import InputError, WeightsError
 from tempcons.networks.weights.layouts import is_array
 from tempcons.networks.weights.load import explain_read_errors, read_file
@@ -57,7 +57,8 @@ def in_shape(codes: Tensor, shape: Sequence[int]) -> Tensor | None:
 
     Axes of length 1 may be added or removed. A code of W, (D,), is repeated for each row of W+, (L, D).
     """
-    given, wanted = ([length for length in lengths if length != 1] for lengths in (codes.shape[1:], shape))
+    given = [length for length in codes.shape[1:] if length != 1]
+    wanted = [length for length in shape if length != 1]
     if given == wanted:
         return codes.reshape(-1, *shape)
     if len(shape) == 2 and given == [shape[1]]:

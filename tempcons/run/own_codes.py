@@ -21,7 +21,7 @@ from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import build_dataclass, convert_value
 from tempcons.consistency.driver import Phases
-from tempcons.consistency.method import SPATIAL, build_method
+from tempcons.consistency.setup.method import SPATIAL, build_method
 from tempcons.errors import ConfigError, InputError
 from tempcons.networks.context import Context
 from tempcons.networks.device import explain_memory

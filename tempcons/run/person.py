@@ -23,7 +23,7 @@ from tempcons.compositing.reference_frames import MAX_PER_SCENE, select_referenc
 from tempcons.compositing.settings import StitchConfig
 from tempcons.compositing.stack import in_stack_order
 from tempcons.consistency.edited_video import Rendering
-from tempcons.consistency.measuring import Measurements
+from tempcons.consistency.monitoring.measuring import Measurements
 from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig
 from tempcons.editing.inversion.latents import Latents

@@ -13,7 +13,7 @@ from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.base.runtime.new_files import check_folder
 from tempcons.base.runtime.threads import limit_threads
 from tempcons.base.runtime.time_left import equivalent_frames, log_time_left, on_references, run_stages
-from tempcons.consistency.checks import check_components
+from tempcons.consistency.setup.checks import check_components
 from tempcons.editing.prompts import check_texts
 from tempcons.networks.device import pick_device
 from tempcons.networks.weights import registry

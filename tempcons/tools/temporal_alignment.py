@@ -149,7 +149,8 @@ def _nominal_positions(edited: Clip, original: Clip) -> np.ndarray:
     """Return the positions (T,) in the original by timestamp, or by index if either clip is a folder of images."""
     if edited.source.is_dir() or original.source.is_dir():
         return np.arange(len(edited.frames), dtype=np.float64)
-    times, original_times = (clip.timestamps_s - clip.timestamps_s[0] for clip in (edited, original))
+    times = edited.timestamps_s - edited.timestamps_s[0]
+    original_times = original.timestamps_s - original.timestamps_s[0]
     past_end = (times - original_times[-1]).clip(0) * original.fps
     return np.interp(times, original_times, np.arange(len(original_times))) + past_end
 

@@ -201,7 +201,8 @@ def _select_frames(source: Path, images: list[Path], config: ClipConfig) -> tupl
     if len(ids) < FEWEST and not is_still:
         end = "" if config.end is None else f", clip.end={config.end}"
         selection = f"clip.start={config.start}{end} and clip.stride={config.stride}"
-        finding = f"{source} has {len(media)} frame{'s' * (len(media) > 1)}, of which {selection} leave {len(ids)}"
+        noun = "frames" if len(media) > 1 else "frame"
+        finding = f"{source} has {len(media)} {noun}, of which {selection} leave {len(ids)}"
         raise TooFewFramesError("clip", finding, f"temporal consistency needs {FEWEST} frames or more")
     return media, ids
 

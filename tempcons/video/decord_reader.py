@@ -104,7 +104,8 @@ def why_not_decord(video: VideoInfo) -> str | None:
             return "it fails at the end of MPEG streams"
         if len(container.streams.video) > 1:
             return "it may read another of the video tracks"
-        frame = colour_tagger(track := video_track(container))(next(container.decode(track)))
+        track = video_track(container)
+        frame = colour_tagger(track)(next(container.decode(track)))
     if frame.interlaced_frame:
         return "the video is interlaced"
     try:

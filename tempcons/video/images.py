@@ -118,7 +118,8 @@ def check_sequence(images: Sequence[Path]) -> None:
 
 def missing_numbers(images: Sequence[Path]) -> list[range]:
     """Return the gaps in the numbering of sorted images, provided that most numbers are consecutive."""
-    numbers = [int(digits[-1]) for path in images if (digits := re.findall(r"\d+", path.stem))]
+    digits_in_names = (re.findall(r"\d+", path.stem) for path in images)
+    numbers = [int(digits[-1]) for digits in digits_in_names if digits]
     steps = Counter(after - before for before, after in pairwise(numbers))
     if len(numbers) < len(images) or steps.most_common(1)[:1] != [(1, steps[1])]:
         return []
@@ -172,7 +173,8 @@ def _size_mismatch_error(first: Path, other: Path) -> InputError:
 
 
 def _first_names(paths: Sequence[Path]) -> str:
-    return ", ".join([path.name for path in paths[:3]] + ["..."] * (len(paths) > 3))
+    names = ", ".join(path.name for path in paths[:3])
+    return f"{names}, ..." if len(paths) > 3 else names
 
 
 def _shell_loop_hint(folder: Path) -> str:

@@ -54,7 +54,8 @@ def read_metadata(source: Path, keep_location: bool) -> PhotoMetadata:
 
 def _filtered_exif(original: Image.Exif, source: Path, keep_location: bool) -> bytes:
     exif = Image.Exif()
-    exif.update({tag: original[tag] for name in COPIED_TAGS if (tag := ExifTags.Base[name].value) in original})
+    copied = [ExifTags.Base[name].value for name in COPIED_TAGS]
+    exif.update({tag: original[tag] for tag in copied if tag in original})
     if camera := dict(original.get_ifd(ExifTags.IFD.Exif)):
         camera.pop(ExifTags.IFD.Interop, None)  # an offset into the source
         exif[ExifTags.IFD.Exif] = camera

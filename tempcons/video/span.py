@@ -48,7 +48,9 @@ class Span:
         Raises:
             ConfigError: a value is not a valid time, or the edit doesn't end after it begins.
         """
-        start, end, fade = (parse_seconds(f"edit.{name}", values.get(name)) for name in ("from", "to", "fade"))
+        start = parse_seconds("edit.from", values.get("from"))
+        end = parse_seconds("edit.to", values.get("to"))
+        fade = parse_seconds("edit.fade", values.get("fade"))
         return cls(start, end, FADE_S if fade is None else fade)
 
 

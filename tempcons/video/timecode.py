@@ -29,7 +29,10 @@ def advance_timecode(timecode: str, seconds: float, source_fps: Fraction, fps: f
     match = TIMECODE.fullmatch(timecode)
     if match is None:
         raise ValueError(f"{timecode!r} is no timecode")
-    hour, minute, second, frame = (int(match[group]) for group in (1, 2, 3, 5))
+    hour = int(match[1])
+    minute = int(match[2])
+    second = int(match[3])
+    frame = int(match[5])
     rate = max(1, round(source_fps))
     new_rate = max(1, round(fps))
     # Drop-frame counting skips this many numbers at the start of each minute, except every tenth.

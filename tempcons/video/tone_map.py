@@ -48,7 +48,8 @@ def tone_map(signal: np.ndarray, transfer: int, primaries: int, deep: bool = Fal
 def _highlight_gain(light: np.ndarray) -> np.ndarray:
     """Return a gain of 1 up to the knee, then Reinhard's curve (2002, equation 4) with the peak as white point."""
     light = light.clip(KNEE, None)
-    above, peak = ((value - KNEE) / (1 - KNEE) for value in (light, PEAK / REFERENCE_WHITE))
+    above = (light - KNEE) / (1 - KNEE)
+    peak = (PEAK / REFERENCE_WHITE - KNEE) / (1 - KNEE)
     compressed = np.minimum(above * (1 + above / peak**2) / (1 + above), 1)
     return (KNEE + (1 - KNEE) * compressed) / light
 

@@ -39,7 +39,8 @@ def settings_like(source: Path, fps: float, timestamps_s: np.ndarray, keep_locat
         return VideoSettings(fps, variable_times, colour=colour)
     start = float(timestamps_s[0])
     end = float(timestamps_s[-1])
-    first, last = (float(video.timestamps_s[index]) for index in (0, -1))
+    first = float(video.timestamps_s[0])
+    last = float(video.timestamps_s[-1])
     # Keep audio that starts before the first frame.
     begin = 0.0 if start <= first and video.has_audio else start
     part = Part(source, begin, math.inf if end >= last else end + 1 / fps, keep_location)
@@ -106,7 +107,8 @@ def _encode(path: Path, frames: Iterable[Pixels], first: Pixels, settings: Video
         tags: dict[str, str] = {}
         if part := settings.source:
             # Audio and subtitles each demux the source once.
-            source, subtitle_source = (stack.enter_context(open_video(part.source)) for _ in range(2))
+            source = stack.enter_context(open_video(part.source))
+            subtitle_source = stack.enter_context(open_video(part.source))
             file_format = path.suffix[1:] if path.suffix in (".mov", ".webm") else "mp4"
             packets.append(sound_packets(container, source, playable_tracks(part.source, file_format), part))
             packets.append(subtitle_packets(container, subtitle_source, part))

@@ -27,7 +27,8 @@ def serve(application: web.Application) -> Iterator[int]:
     """Serve an application from another thread, and yield its port."""
     loop = asyncio.new_event_loop()
     server = TestServer(application)
-    (thread := Thread(target=loop.run_forever)).start()
+    thread = Thread(target=loop.run_forever)
+    thread.start()
     asyncio.run_coroutine_threadsafe(server.start_server(), loop).result()
     yield server.port
     asyncio.run_coroutine_threadsafe(server.close(), loop).result()
@@ -67,7 +68,8 @@ def ask(port: int, path: str, headers: dict | None = None, method: str = "GET", 
     connection = HTTPConnection("127.0.0.1", port)
     connection.sock = client
     connection.request(method, path, headers=headers or {})
-    (response := connection.getresponse()).read()
+    response = connection.getresponse()
+    response.read()
     connection.close()
     return response
 

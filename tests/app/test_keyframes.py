@@ -38,7 +38,8 @@ def test_the_saved_video_has_the_edit_of_the_clothes(tmp_path):
         asyncio.run(paint_and_save(server, clip, cv2.imencode(".png", picture[..., ::-1])[1].tobytes()))
     finally:
         server.stop()
-    [video], [filter_] = ((tmp_path / "app").rglob(pattern) for pattern in ("*.mp4", "*.safetensors"))
+    [video] = (tmp_path / "app").rglob("*.mp4")
+    [filter_] = (tmp_path / "app").rglob("*.safetensors")
     assert read_all(video)[2, 335, 190].tolist() == pytest.approx([20, 220, 20], abs=15)
     assert not load_filter(filter_).layers[0].sprites
     assert not list(tmp_path.rglob("*.pickle"))

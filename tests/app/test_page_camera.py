@@ -66,7 +66,8 @@ def test_a_recording_is_saved_with_its_filter_and_sound(app, tmp_path, output_ro
     preview = app.canvas()
     app.click("#record")
     video = app.result(tmp_path)
-    shown, saved = (np.percentile(image, [10, 50, 95], (0, 1)) for image in (preview, read_all(video)[-1]))
+    shown = np.percentile(preview, [10, 50, 95], (0, 1))
+    saved = np.percentile(read_all(video)[-1], [10, 50, 95], (0, 1))
     assert saved == pytest.approx(shown, abs=5)
     assert video.suffix == ".mp4"
     assert blue_pixels(read_all(video)[-1]) > 200

@@ -35,10 +35,9 @@ def test_a_large_face_gets_more_detail_and_keeps_its_lighting() -> None:
     codes = torch.randn(1, 18, 8)
     inverted = Frames(np.full((1, 256, 256, 3), 100, np.uint8))
     rendering = Rendering(codes=codes, generator=generator, frames=inverted, folder=Path())
-    fine, eyes, coarse = (
-        render_close_up(rendering, aligned_of(inverted, side), region, torch.device("cpu"))(0, SIZE)
-        for side, region in ((600, "crop"), (600, "eyes"), (300, "crop"))
-    )
+    fine = render_close_up(rendering, aligned_of(inverted, 600), "crop", torch.device("cpu"))(0, SIZE)
+    eyes = render_close_up(rendering, aligned_of(inverted, 600), "eyes", torch.device("cpu"))(0, SIZE)
+    coarse = render_close_up(rendering, aligned_of(inverted, 300), "crop", torch.device("cpu"))(0, SIZE)
     assert fine.shape == (SIZE, SIZE, 3)
     assert fine.std() > 0
     assert coarse.std() == 0

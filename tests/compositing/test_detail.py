@@ -45,7 +45,9 @@ def transfer(
     source: np.ndarray, before: np.ndarray, after: np.ndarray, removes_glasses: bool = False
 ) -> list[np.ndarray]:
     """Run detail transfer on TOTAL equal frames and return the results (SIDE, SIDE, 3)."""
-    crops, old, new = (np.repeat(image[None], TOTAL, 0) for image in (small(source), before, after))
+    crops = np.repeat(small(source)[None], TOTAL, 0)
+    old = np.repeat(before[None], TOTAL, 0)
+    new = np.repeat(after[None], TOTAL, 0)
     mask = soften(np.ones((GRID, GRID), bool), 0.1)
     renderers = [partial(load_crop, Frames(frames)) for frames in (old, new)]
     keep_eyes = not removes_glasses and preserves_eyes(aligned_of(crops), Frames(old), Frames(new))
@@ -96,7 +98,8 @@ def test_an_eye_that_the_edit_opens_comes_from_the_generator(source) -> None:
 
     before = eye(4)
     after = eye(7)
-    filmed, rendered = (cv2.resize(image, (SIDE, SIDE), interpolation=cv2.INTER_CUBIC) for image in (before, after))
+    filmed = cv2.resize(before, (SIDE, SIDE), interpolation=cv2.INTER_CUBIC)
+    rendered = cv2.resize(after, (SIDE, SIDE), interpolation=cv2.INTER_CUBIC)
     middle = slice(150, 250), slice(140, 260)
     result = transfer(filmed, before, after)[1][middle].astype(float)
     assert (

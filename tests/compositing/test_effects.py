@@ -56,7 +56,8 @@ def test_yaml_comments_and_aliases_are_accepted(own_file):
 @pytest.mark.parametrize(("opacity", "is_named"), [(0.002, True), (1, False)])
 def test_an_effect_too_faint_to_show_gives_a_warning(own_file, tmp_path, caplog, opacity, is_named):
     own_file.write_bytes(pigment("absorption: [0.9, 0, 0]", f"centre: [0, 0.5], radius: [1, 1], opacity: {opacity}"))
-    Image.fromarray(read_all(demo_clip())[0]).save(photo := tmp_path / "me.png")
+    photo = tmp_path / "me.png"
+    Image.fromarray(read_all(demo_clip())[0]).save(photo)
     apply_filter(find_filter("mine"), photo, Targets(tmp_path / "result"), parse_settings([]))
     assert ("mine changes no pixel of me.png" in caplog.text) == is_named
 

@@ -98,22 +98,19 @@ def test_the_near_arm_reaches_the_ear_and_the_head_hides_the_far_one(glasses, de
     geometry = geometry_at_yaws(degrees)
     image = painted(glasses, geometry, GREY)
     pose = geometry.pose(0)
-    x, _, z = (points := glasses.model.frame.points).T
+    points = glasses.model.frame.points
+    x, _, z = points.T
     near_side = x * pose.view[0] < 0  # the far point is seen through the middle of a lens
-    near, far = (
-        pose.to_image(points[arm].mean(0))
-        for arm in (near_side & (abs(z - 0.9) < 0.07), ~near_side & (abs(z - 0.3) < 0.07))
-    )
+    near = pose.to_image(points[near_side & (abs(z - 0.9) < 0.07)].mean(0))
+    far = pose.to_image(points[~near_side & (abs(z - 0.3) < 0.07)].mean(0))
     assert intensity_at(image, near) < 70
     assert intensity_at(image, far) > 130
 
 
 def test_glasses_blur_with_the_motion(glasses):
     still = geometry_at_yaws(0)
-    sharp, blurred = (
-        painted(glasses, variant, GREY).astype(int)
-        for variant in (still, replace(still, velocity=np.array([[900.0, 0]])))
-    )
+    sharp = painted(glasses, still, GREY).astype(int)
+    blurred = painted(glasses, replace(still, velocity=np.array([[900.0, 0]])), GREY).astype(int)
     assert abs(np.diff(blurred, axis=1)).max() < 0.4 * abs(np.diff(sharp, axis=1)).max()
 
 

@@ -104,13 +104,15 @@ def test_the_change_fades_and_frames_outside_its_span_are_unchanged(clip, aligne
     np.testing.assert_array_equal(faded[0], clip.frames.array[0])
     np.testing.assert_array_equal(late[:4], clip.frames.array[:4])
     np.testing.assert_array_equal(late[4], full[4])
-    change, part = (np.abs(frames[1].astype(int) - clip.frames.array[1]).sum() for frames in (full, faded))
+    change = np.abs(full[1].astype(int) - clip.frames.array[1]).sum()
+    part = np.abs(faded[1].astype(int) - clip.frames.array[1]).sum()
     assert 0.1 * change < part < 0.5 * change  # a quarter
 
 
 def test_styles_ignore_the_detail_setting(clip, aligned) -> None:
     edited = edit_of(aligned, [0, 50, 100, 150], "out")
-    plain, detail = (np.stack(list(composited_frames(clip, aligned, edited, config))) for config in (FEATHER, DETAIL))
+    plain = np.stack(list(composited_frames(clip, aligned, edited, FEATHER)))
+    detail = np.stack(list(composited_frames(clip, aligned, edited, DETAIL)))
     np.testing.assert_array_equal(plain, detail)
 
 
@@ -138,20 +140,19 @@ def test_hair_that_is_longer_than_the_crop_keeps_its_colour(aligned, lowest) -> 
 def test_the_mask_excludes_hair_that_the_edit_adds_over_the_face(aligned) -> None:
     face = region_mask(geometry_of(aligned), 0, 128, "face")
     remaining = face & np.roll(face, 6, axis=1)  # long hair now covers the rest
-    before, after = (
-        Frames(np.where(np.dstack([part] * 3), 180, 20)[None].astype(np.uint8)) for part in (face, remaining)
-    )
+    before = Frames(np.where(np.dstack([face] * 3), 180, 20)[None].astype(np.uint8))
+    after = Frames(np.where(np.dstack([remaining] * 3), 180, 20)[None].astype(np.uint8))
     aligned = replace(aligned, frames=before)
-    alone, both = (
-        blend_mask(geometry_of(aligned), [before, edited], "face", DETAIL, 0, 128) for edited in (before, after)
-    )
+    alone = blend_mask(geometry_of(aligned), [before, before], "face", DETAIL, 0, 128)
+    both = blend_mask(geometry_of(aligned), [before, after], "face", DETAIL, 0, 128)
     assert both[face & ~remaining].mean() < 0.75 * alone[face & ~remaining].mean()
     np.testing.assert_allclose(both[remaining].mean(), alone[remaining].mean(), rtol=0.02)
 
 
 def test_a_jaw_is_free_to_move_unless_hair_or_a_beard_grows_around_it(aligned) -> None:
     before = Frames(np.full((1, 128, 128, 3), 180, np.uint8))
-    aligned, face = replace(aligned.select([0]), frames=before), region_mask(geometry_of(aligned), 0, 128, "face")
+    face = region_mask(geometry_of(aligned), 0, 128, "face")
+    aligned = replace(aligned.select([0]), frames=before)
     lips, hair, beard = (Frames(before.array.copy()) for _ in range(3))
     lips.array[0, 88:98, 50:78], hair.array[0, ~face, :], beard.array[0, 80:] = 60, 60, 60
     hair.array[0, 100:, 50:78] = 180
@@ -160,7 +161,8 @@ def test_a_jaw_is_free_to_move_unless_hair_or_a_beard_grows_around_it(aligned) -
         2,
         2,
     ]
-    free, fitted = (blend_mask(geometry_of(aligned), outlines, "face", DETAIL, 0, 128) for outlines in ([], [before]))
+    free = blend_mask(geometry_of(aligned), [], "face", DETAIL, 0, 128)
+    fitted = blend_mask(geometry_of(aligned), [before], "face", DETAIL, 0, 128)
     assert (free >= fitted).all()
     assert free[~face].sum() > 1.5 * fitted[~face].sum()
 

@@ -59,9 +59,11 @@ def test_a_retouch_survives_a_filter_file(kind):
 def test_half_a_head_is_edited_like_the_whole_and_one_outside_not_at_all(kind, man):
     head, image = man
     layer = mesh_layer_for(Retouch(kind))
-    half, outside = (replace(head, points=head.points - [x, 0, 0], quad=head.quad - [x, 0]) for x in (300, 2000))
+    half = replace(head, points=head.points - [300, 0, 0], quad=head.quad - [300, 0])
+    outside = replace(head, points=head.points - [2000, 0, 0], quad=head.quad - [2000, 0])
     whole = painted(layer, head, image)[:, 300:]
-    error, change = (np.abs(other - whole).mean() for other in (painted(layer, half, image[:, 300:]), image[:, 300:]))
+    error = np.abs(painted(layer, half, image[:, 300:]) - whole).mean()
+    change = np.abs(image[:, 300:] - whole).mean()
     assert error <= 0.35 * change + 0.02
     np.testing.assert_allclose(painted(layer, outside, image), image, atol=0.5)
 

@@ -76,7 +76,9 @@ class TestBoth:
     def test_strength_and_fading(self, layer):
         head, image = face()
         image = noisy(image).round()
-        weak, usual, strong = (np.abs(painted(layer.scaled(k), head, image) - image).sum() for k in (0.4, 1, 2))
+        weak = np.abs(painted(layer.scaled(0.4), head, image) - image).sum()
+        usual = np.abs(painted(layer.scaled(1), head, image) - image).sum()
+        strong = np.abs(painted(layer.scaled(2), head, image) - image).sum()
         assert 0 < weak < 0.8 * usual < 0.75 * strong
         assert np.array_equal(painted(layer, head, image, amount=0), image)
 

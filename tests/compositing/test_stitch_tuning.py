@@ -44,7 +44,8 @@ def load(positions: range) -> Batch:
     inner = torch.zeros(len(codes), 1, SIZE, SIZE)
     inner[..., 6:-6, 6:-6] = 1
     with torch.no_grad():
-        source, edited = (generator.synthesis(c).clamp(-1, 1) for c in (0.7 * codes + 0.2, codes))
+        source = generator.synthesis(0.7 * codes + 0.2).clamp(-1, 1)
+        edited = generator.synthesis(codes).clamp(-1, 1)
     return Batch(codes, source, edited, 1 - inner, inner)
 
 

@@ -51,7 +51,8 @@ def test_the_default_filter_changes_nothing():
 def test_a_filter_does_not_flicker_when_something_changes_far_away(settings):
     other = TEXTURED.copy()
     other[:, :40] = 255
-    first, second = (filtered(frame, settings)[:, 160:] for frame in (TEXTURED, other))
+    first = filtered(TEXTURED, settings)[:, 160:]
+    second = filtered(other, settings)[:, 160:]
     np.testing.assert_allclose(first, second, atol=1)
     assert np.abs(first - TEXTURED[:, 160:]).mean() > 2
 

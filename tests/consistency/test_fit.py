@@ -14,9 +14,9 @@ from tiny import CPU, FRAMES, same_state, state_copy, tiny_codes, tiny_edited, t
 from torch import Tensor
 
 from tempcons.base.cache import make_key
-from tempcons.consistency.curves import CurveRecord, gradient_norms, load_curve
 from tempcons.consistency.edited_video import Domain, Rendering
-from tempcons.consistency.mask_images import load_masks
+from tempcons.consistency.monitoring.curves import CurveRecord, gradient_norms, load_curve
+from tempcons.consistency.monitoring.mask_images import load_masks
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.errors import ConfigError
 from tempcons.networks.training.callbacks import load_epochs
@@ -72,7 +72,8 @@ def test_interrupted_phase_resumes_to_the_same_result(tmp_path, finished, monkey
         resumed = run_phase(phase, tmp_path / "stopped")
     assert epochs == [0, 1, 2]
     assert logged(resumed, "epoch") == [0, 2]
-    check_equal(resumed, unbroken := run_phase(phase, finished))
+    unbroken = run_phase(phase, finished)
+    check_equal(resumed, unbroken)
     curves = [[point.get("train/loss") for point in load_curve(result.folder)] for result in (resumed, unbroken)]
     assert curves[0] == curves[1]
     assert len(curves[0]) == logged(unbroken, "step")[-1] + 1

@@ -29,7 +29,8 @@ def test_what_the_flow_loses_gets_steady_colours_and_no_fringe():
         cv2.circle(edit[t], (x + 2, y), 9, colour, -1)  # the edit's outline is not the source's
         cv2.circle(outside[t], (x + 2, y), 10, 0, -1)
     result = tempcons.steady(source, edit)
-    after, before = (np.diff([video[place].astype(int) for place in places], axis=0).std() for video in (result, edit))
+    after = np.diff([result[place].astype(int) for place in places], axis=0).std()
+    before = np.diff([edit[place].astype(int) for place in places], axis=0).std()
     assert after < 0.6 * before
     assert np.abs(result - background)[(outside > 0) & (source[..., 0] == 250)].mean() < 8
 

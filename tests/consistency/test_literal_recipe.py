@@ -88,7 +88,8 @@ def losses(number: int, domain: str, **changes) -> tuple[dict[str, float], dict[
         phase.generator.conv1.conv.weight.data += 0.3 * torch.randn_like(original.conv1.conv.weight)
         photo, eps, outside = shared_terms(phase.generator.synthesis(codes), batch.get("input"))
         w_r = codes[:1] + ALPHA_INTERP * (W_Z - codes[:1]) / (W_Z - codes[:1]).norm()
-        old, new = (generator.synthesis(w_r, noise="none") for generator in (original, phase.generator))
+        old = original.synthesis(w_r, noise="none")
+        new = phase.generator.synthesis(w_r, noise="none")
         local = their_lpips(spatial=False)(old.clamp(-1, 1), new.clamp(-1, 1)) + F.mse_loss(old, new)  # Eq. 7
         expected = {"photo": photo, "eps": 10 * eps, "r": 200 * local} | (
             {"m": 7.5 * outside} if domain == "in" else {}

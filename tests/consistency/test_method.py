@@ -87,7 +87,8 @@ def test_source_frames_make_it_in_domain_and_a_logger_gets_the_curves(tmp_path):
 
 
 def test_a_generator_without_weights_gets_phase_1(caplog):
-    result = tempcons.make_consistent(Ball(has_weights=False), codes := rolling(), *SHORT)
+    codes = rolling()
+    result = tempcons.make_consistent(Ball(has_weights=False), codes, *SHORT)
     assert "phase 2 is skipped" in caplog.text
     assert "phase2/e_warp" not in result.metrics
     assert not torch.equal(result.codes, codes)

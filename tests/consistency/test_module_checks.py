@@ -119,7 +119,8 @@ def test_a_compiled_module_is_tuned_as_a_copy_and_loads_with_the_plain_one(codes
     decoder = Decoder()
     decoder.decode = torch.compile(decoder.decode)
     decoder.mix = torch.compile(decoder.mix)
-    result = tempcons.make_consistent(compiled := torch.compile(decoder), codes, *SHORT, "phase=generator")
+    compiled = torch.compile(decoder)
+    result = tempcons.make_consistent(compiled, codes, *SHORT, "phase=generator")
     assert decoder.mix.weight.grad is None
     assert decoder.mix.weight.equal(Decoder().mix.weight)
     assert not torch.allclose(result.frames, Decoder()(codes), atol=1e-5)
@@ -146,14 +147,16 @@ class FixedNoise(Decoder):
 
 
 def test_loading_notices_noise_that_is_not_in_the_state_dict(codes, tmp_path):
-    result = tempcons.make_consistent(decoder := FixedNoise(), codes, *SHORT, "phase=latent")
+    decoder = FixedNoise()
+    result = tempcons.make_consistent(decoder, codes, *SHORT, "phase=latent")
     assert tempcons.load(result.save(tmp_path), decoder).frames.equal(result.frames)
     with pytest.raises(TempconsError, match="the same weights, but renders other frames"):
         tempcons.load(tmp_path, FixedNoise())
 
 
 def test_a_parametrised_module_trains_on_one_device_and_is_refused_on_two(codes):
-    nn.utils.parametrizations.weight_norm((decoder := Decoder()).mix)
+    decoder = Decoder()
+    nn.utils.parametrizations.weight_norm(decoder.mix)
     assert not tempcons.make_consistent(decoder, codes, *SHORT).generator.mix.weight.equal(decoder.mix.weight)
     with pytest.raises(TempconsError, match=r"trainer\.devices=1.*remove_parametrizations"):
         tempcons.prepare_phases(decoder, codes, "trainer.devices=2")

@@ -14,10 +14,10 @@ from torch import nn
 import tempcons
 from tempcons.base.frames import Frames, to_frames
 from tempcons.base.resample import render_warped, warp_images
+from tempcons.consistency.additions.motion import GRID, MAX_SHIFT, fit_motion
+from tempcons.consistency.additions.solved_residuals import calm_residuals
 from tempcons.consistency.edited_video import anchor_windows
 from tempcons.consistency.metrics.quality import sharpness
-from tempcons.consistency.motion import GRID, MAX_SHIFT, fit_motion
-from tempcons.consistency.solved_residuals import calm_residuals
 from tempcons.faces.opening_masks import OpeningMasks
 from tempcons.networks.flow import FarnebackFlow
 from tempcons.networks.weights.stored import save_generator, saved_generator
@@ -88,7 +88,8 @@ def test_an_in_domain_edit_follows_the_lips_but_does_not_bend_around_the_eyes():
     moving = swaying(SWAY).array
     for part in np.s_[:, 68:86, 84:110], np.s_[:, 68:86, 146:172], np.s_[:, 194:216, 104:152]:
         source[part] = moving[part]
-    style, glasses = (flows_px(still, Frames(source), masks=face_masks(), domain=kind).abs() for kind in ("out", "in"))
+    style = flows_px(still, Frames(source), masks=face_masks(), domain="out").abs()
+    glasses = flows_px(still, Frames(source), masks=face_masks(), domain="in").abs()
     around_eyes, lips = np.s_[..., 14:25, 18:46], np.s_[..., 50:53, 29:35]
     assert style[around_eyes].max() > 1
     assert glasses[around_eyes].max() < 0.2
@@ -97,7 +98,8 @@ def test_an_in_domain_edit_follows_the_lips_but_does_not_bend_around_the_eyes():
 
 def test_a_shift_by_half_a_pixel_keeps_the_sharpness():
     images = swaying([0], sigma=1.0).images()
-    half, whole = (warp_images(images, torch.full((1, 2, 4, 4), shift / 256)) for shift in (0.5, 1.0))
+    half = warp_images(images, torch.full((1, 2, 4, 4), 0.5 / 256))
+    whole = warp_images(images, torch.full((1, 2, 4, 4), 1.0 / 256))
     torch.testing.assert_close(whole[..., :-1, :-1], images[..., 1:, 1:], atol=1e-3, rtol=0)
     assert (sharpness(half) / sharpness(images)).item() == pytest.approx(1, abs=0.05)
 
@@ -119,7 +121,8 @@ def test_the_generator_of_an_earlier_result_still_warps_its_images(tmp_path):
     assert not torch.allclose(images, tiny_mobile().synthesis(codes), atol=0.01)
     torch.testing.assert_close(generator.render_window(codes, *window), images[(..., *window)], atol=1e-4, rtol=0)
     assert generator.synthesis(codes, "none").equal(tiny_mobile().synthesis(codes, "none"))
-    save_generator(tmp_path / "generator.safetensors", generator, base := copy.deepcopy(generator))
+    base = copy.deepcopy(generator)
+    save_generator(tmp_path / "generator.safetensors", generator, base)
     assert saved_generator(tmp_path / "generator.safetensors", base).synthesis(codes).equal(images)
 
 

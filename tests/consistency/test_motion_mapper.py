@@ -3,7 +3,7 @@
 import torch
 from tiny import tiny_codes, tiny_generator
 
-from tempcons.consistency.motion_mapper import STEP_VALUES, MotionMapper
+from tempcons.consistency.additions.motion_mapper import STEP_VALUES, MotionMapper
 from tempcons.networks.training.typical_codes import typical_codes
 
 

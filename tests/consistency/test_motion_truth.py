@@ -7,7 +7,7 @@ import torch
 from test_motion import EYES, MOUTH, flows_px, swaying
 
 from tempcons.base.frames import Frames
-from tempcons.consistency.motion import strain
+from tempcons.consistency.additions.motion import strain
 from tempcons.faces.opening_masks import OpeningMasks
 
 LENGTH = 20

@@ -14,10 +14,10 @@ from torch import Tensor
 from torch.overrides import TorchFunctionMode
 
 from tempcons import compose, pretrained_raft
+from tempcons.consistency.additions.patches import CENTRE_EVERY
 from tempcons.consistency.driver import Phases
 from tempcons.consistency.metrics.evaluate import Evaluator
 from tempcons.consistency.pairs import RaritySampler
-from tempcons.consistency.patches import CENTRE_EVERY
 from tempcons.networks.flow import DISFlow, FarnebackFlow
 from tempcons.networks.training.processes import SpawnedDDP
 
@@ -105,7 +105,8 @@ def test_devices_divide_a_budgets_steps_but_not_those_that_a_user_sets(devices, 
 
 
 def test_only_divided_steps_get_larger_learning_rates():
-    alone, shared = (phases_on(devices, "phase1.steps=5").generator_phase().recipe for devices in (1, 4))
+    alone = phases_on(1, "phase1.steps=5").generator_phase().recipe
+    shared = phases_on(4, "phase1.steps=5").generator_phase().recipe
     assert alone == compose("edit=nada_sketch", "phase1.steps=5").recipe
     assert shared.phase1 == alone.phase1
     assert (shared.phase2.lr, shared.phase2.kernel_lr, shared.phase2.noise_lr) == pytest.approx((2e-3, 0.024, 0.03))

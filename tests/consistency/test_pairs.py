@@ -8,9 +8,9 @@ import torch
 from tiny import FIRST_ID, FRAMES, STRIDE, tiny_edited
 from torch.utils.data import DistributedSampler
 
+from tempcons.consistency.additions.patches import CENTRE_EVERY
 from tempcons.consistency.edited_video import AnchorWindow, anchor_windows
 from tempcons.consistency.pairs import AnchorPairDataModule, anchor_pairs, neighbour_pairs, stack_pair
-from tempcons.consistency.patches import CENTRE_EVERY
 
 IDS = [FIRST_ID + STRIDE * k for k in range(FRAMES)]
 ANCHOR = IDS[FRAMES // 2]

@@ -7,10 +7,10 @@ import pytest
 import torch
 from tiny import STYLE_DIM, ZeroFlow, sample_codes, tiny_codes, tiny_lpips, tiny_recipe
 
+from tempcons.consistency.additions.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.latent_phase import LatentMLPPhase
-from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.errors import ConfigError
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.mobile_stylegan import MobileStyleGAN

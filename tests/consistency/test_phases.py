@@ -122,7 +122,8 @@ def test_phase_2_minimises_eq_5_and_8(domain):
     phase, batch = make_phase("generator", domain, tiny_recipe(lambda_r=200.0, visibility=3.0))
     codes = stack_pair(batch["codes"])
     terms = reference_losses(phase.generator.synthesis(codes), batch, 3.0)
-    new, old = (g.synthesis(codes[:1], "none") for g in (phase.generator, phase.original))
+    new = phase.generator.synthesis(codes[:1], "none")
+    old = phase.original.synthesis(codes[:1], "none")
     distance = LPIPS(new.clamp(-1, 1), old.clamp(-1, 1)) + (new.clamp(-1, 1) - old.clamp(-1, 1)).abs().mean()
     r = 0.1 * (distance.mean() + (new - old).square().mean())
     expected = terms["photo"] + 10 * terms["eps"] + 200 * r + 7.5 * terms["m"]

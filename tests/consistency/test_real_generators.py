@@ -61,9 +61,8 @@ def test_phase_1_corrects_each_place_of_spatial_codes():
     assert result.codes.shape == latents.shape
     assert result.frames.shape == source.shape
     torch.testing.assert_close(result.frames, decoder(result.codes).sample)
-    before, after = (
-        F.avg_pool2d(video.std(0).mean(0, keepdim=True), 16) for video in (decoder(latents).sample, result.frames)
-    )
+    before = F.avg_pool2d(decoder(latents).sample.std(0).mean(0, keepdim=True), 16)
+    after = F.avg_pool2d(result.frames.std(0).mean(0, keepdim=True), 16)
     assert (after < 0.8 * before).all()
     assert result.metrics["e_warp_reduction"] > 50
     assert result.metrics["sharpness"] >= 0.9
@@ -75,7 +74,8 @@ def test_phase_1_removes_smooth_blotches_from_a_fine_texture_that_moves():
     edit = source + F.interpolate(0.08 * torch.randn(FRAMES, 3, 3, 3), 64, mode="bilinear")
     settings = "phase=latent", "flow=dis"
     result = tempcons.make_consistent(nn.PixelShuffle(2), F.pixel_unshuffle(edit, 2), *settings, source=source)
-    before, after = (F.mse_loss(video[1:, ..., :-2], video[:-1, ..., 2:]) for video in (edit, result.frames))
+    before = F.mse_loss(edit[1:, ..., :-2], edit[:-1, ..., 2:])
+    after = F.mse_loss(result.frames[1:, ..., :-2], result.frames[:-1, ..., 2:])
     assert after < 0.25 * before  # target_pixels=0 leaves half
     assert result.metrics["sharpness"] >= 0.9
 
@@ -216,7 +216,8 @@ def test_the_manuals_own_trainer_takes_codes_on_a_gpu(gpu):
     phase1 = phases.latent_phase()
     phase2 = phases.generator_phase()
     pl.Trainer(devices=1, **options).fit(phase1, phases.pairs())
-    pl.Trainer(devices=1, **options).fit(phase2, phases.pairs(refined := phase1.refine(latents)))
+    refined = phase1.refine(latents)
+    pl.Trainer(devices=1, **options).fit(phase2, phases.pairs(refined))
     assert refined.shape == latents.shape
     assert refined.device == phase2.render(refined).device == GPU
 

@@ -11,10 +11,10 @@ from tiny import tiny_edited
 
 from tempcons.base.arrays import fine_flow
 from tempcons.base.frames import Frames, to_images
-from tempcons.consistency import registered_mean
+from tempcons.consistency.additions import registered_mean
+from tempcons.consistency.additions.registered_mean import RegisteredMean
 from tempcons.consistency.edited_video import anchor_windows
 from tempcons.consistency.metrics.quality import coarse_detail
-from tempcons.consistency.registered_mean import RegisteredMean
 from tempcons.faces.opening_masks import OpeningMasks
 
 SIDE, COUNT = 64, 12
@@ -71,18 +71,20 @@ def test_flicker_is_removed_and_motion_is_kept(source):
 @pytest.mark.parametrize("solved_px", [SIDE, 48])
 def test_a_wobbling_edit_keeps_its_shapes_and_does_not_fade(monkeypatch, solved_px):
     monkeypatch.setattr(registered_mean, "SOLVED_PX", solved_px)
-    video = solved(edit := moving(SWAY + JITTER), moving(SWAY, seed=1))
+    edit = moving(SWAY + JITTER)
+    video = solved(edit, moving(SWAY, seed=1))
     assert steps(video) == pytest.approx(np.diff(SWAY + JITTER), abs=0.25)
-    kept, direct = (coarse_detail(to_images(frames[:, *INNER])).mean() for frames in (video, edit))
+    kept = coarse_detail(to_images(video[:, *INNER])).mean()
+    direct = coarse_detail(to_images(edit[:, *INNER])).mean()
     assert (kept / direct).item() == pytest.approx(1, abs=0.1)
 
 
 def test_the_anchor_removes_drift_and_the_data_weight_keeps_the_edit():
     edit = moving(np.zeros(40), np.arange(40))
     source = moving(np.zeros(40))
-    tied, free, kept = (
-        np.ptp(brightness(solved(edit, source, *weights))) for weights in ((8, 0.1), (0, 0.1), (8, 1e3))
-    )
+    tied = np.ptp(brightness(solved(edit, source, 8, 0.1)))
+    free = np.ptp(brightness(solved(edit, source, 0, 0.1)))
+    kept = np.ptp(brightness(solved(edit, source, 8, 1000.0)))
     assert tied < 0.2 * free
     assert kept == pytest.approx(39, abs=1)
 

@@ -10,9 +10,9 @@ from torch import nn
 import tempcons
 from tempcons.base.frames import Frames
 from tempcons.consistency.added_losses import AddedLoss
+from tempcons.consistency.additions.sharpness_guard import last_sharp_state
 from tempcons.consistency.metrics.quality import sharpness
 from tempcons.consistency.settings import LossConfig, PhaseSettings
-from tempcons.consistency.sharpness_guard import last_sharp_state
 from tempcons.run.cached_phases import CachedPhases
 
 

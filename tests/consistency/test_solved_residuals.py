@@ -7,9 +7,9 @@ import pytest
 import torch
 from tiny import SIZE, tiny_codes, tiny_edited, tiny_generator
 
+from tempcons.consistency.additions.motion_mapper import MotionMapper
+from tempcons.consistency.additions.solved_residuals import solve_residuals
 from tempcons.consistency.edited_video import anchor_windows
-from tempcons.consistency.motion_mapper import MotionMapper
-from tempcons.consistency.solved_residuals import solve_residuals
 from tempcons.networks.render import render_frames
 from tempcons.networks.training.typical_codes import typical_codes
 
@@ -22,7 +22,8 @@ def jittering(window):
     middle, *directions = tiny_codes(edited.generator, 3)
     path = middle + torch.linspace(-0.1, 0.1, COUNT)[:, None, None] * directions[0]
     jitter = 0.03 * torch.randn(COUNT, 1, 1) * directions[1].flip(0)
-    direct, target = (render_frames(edited.generator, w, None, torch.device("cpu")) for w in (path + jitter, path))
+    direct = render_frames(edited.generator, path + jitter, None, torch.device("cpu"))
+    target = render_frames(edited.generator, path, None, torch.device("cpu"))
     windows = anchor_windows([range(COUNT)], window, None)
     return (
         replace(edited, codes=path + jitter, frames=direct, frame_ids=np.arange(COUNT), windows=windows),
@@ -34,7 +35,8 @@ def jittering(window):
 @pytest.mark.parametrize("window", [None, 16])
 def test_the_residuals_undo_the_jitter_unless_they_are_costly(window):
     edited, jitter, target = jittering(window)
-    cheap, costly = (solve_residuals(edited, target, SIZE, ridge) for ridge in (0.0, 1e4))
+    cheap = solve_residuals(edited, target, SIZE, 0.0)
+    costly = solve_residuals(edited, target, SIZE, 10000.0)
     assert (cheap + jitter).norm() < 0.4 * jitter.norm()
     assert costly.norm() < 0.05 * jitter.norm()
 

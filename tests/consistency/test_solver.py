@@ -136,7 +136,8 @@ def test_lips_that_move_only_in_the_edit_still_close():
     truth = panning(TOTAL, speed=0)
     for frame, height in zip(truth, [0, 2, 4, 6, 8, 6, 4, 2] * 3, strict=False):
         cv2.ellipse(frame, (56, 40), (16, height), 0, 0, 360, (20, 20, 20), -1)
-    dark, expected = ((video.mean(3) < 55).sum((1, 2)) for video in (solved(flickering(truth), source), truth))
+    dark = (solved(flickering(truth), source).mean(3) < 55).sum((1, 2))
+    expected = (truth.mean(3) < 55).sum((1, 2))
     assert np.abs(dark - expected).max() < 0.05 * expected.max()
 
 

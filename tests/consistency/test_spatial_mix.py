@@ -3,7 +3,7 @@
 import pytest
 import torch
 
-from tempcons.consistency.solved_residuals import spatial_change
+from tempcons.consistency.additions.solved_residuals import spatial_change
 
 TO_MEAN = -torch.eye(6)
 

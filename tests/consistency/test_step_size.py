@@ -6,8 +6,8 @@ from tiny import tiny_edited, tiny_recipe
 from torch import nn
 
 import tempcons
+from tempcons.consistency.additions.step_size import step_metrics
 from tempcons.consistency.latent_phase import build_mapper
-from tempcons.consistency.step_size import step_metrics
 
 
 @pytest.mark.parametrize("mapper", ["motion", "frames"])

@@ -11,10 +11,10 @@ from tiny import FRAMES, SIZE, tiny_edited, tiny_recipe
 
 from tempcons.base.arrays import fast_blur, warp
 from tempcons.base.frames import Frames
+from tempcons.consistency.additions.target import RESTORED
 from tempcons.consistency.edited_video import AnchorWindow
 from tempcons.consistency.metrics.quality import sharpness
 from tempcons.consistency.settings import build_recipe
-from tempcons.consistency.target import RESTORED
 
 
 def test_the_released_name_of_the_default_solver_works_as_an_override_and_in_a_file():
@@ -70,7 +70,8 @@ def test_the_target_loses_flicker_and_gets_its_contrast_back(tmp_path, monkeypat
     assert brightness_flicker(target) < 0.3 * brightness_flicker(direct)
     monkeypatch.setitem(RESTORED, solver, 0.0)
     blurred, _ = solved_target(tmp_path / "blurred", target_solver=solver, target_data=0.0)
-    left, lost = (sharpness(direct).mean() - sharpness(video).mean() for video in (target, blurred))
+    left = sharpness(direct).mean() - sharpness(target).mean()
+    lost = sharpness(direct).mean() - sharpness(blurred).mean()
     assert left.abs() < 0.75 * lost
 
 
@@ -81,7 +82,7 @@ def test_target_data_ties_the_steady_target_to_the_direct_edit(tmp_path):
 
 def test_the_released_solver_function_gives_steady_frames():
     with pytest.deprecated_call():
-        from tempcons.consistency.target import least_squares
+        from tempcons.consistency.additions.target import least_squares
     source, edit = map(Frames, drifting_texture())
     frames = least_squares(replace(tiny_edited(), frames=edit, aligned=source), tiny_recipe(), None)
     assert brightness_flicker(Frames(np.stack(list(frames))).images()) < 0.3 * brightness_flicker(edit.images())

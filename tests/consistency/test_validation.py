@@ -14,12 +14,12 @@ from tiny import CPU, ZeroFlow, tiny_edited, tiny_recipe
 
 from tempcons.base.frames import Frames
 from tempcons.base.settings.components import Component
-from tempcons.consistency import sharpness_guard
-from tempcons.consistency.curves import load_curve
+from tempcons.consistency.additions import sharpness_guard
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.metrics.evaluate import Evaluator
+from tempcons.consistency.monitoring.curves import load_curve
+from tempcons.consistency.monitoring.validation import ValidationPairs, systematic_sample
 from tempcons.consistency.settings import PhaseSettings
-from tempcons.consistency.validation import ValidationPairs, systematic_sample
 from tempcons.errors import ConfigError
 from tempcons.networks.training.run_log import RunLog
 

@@ -60,7 +60,8 @@ def test_sefa_finds_the_direction_that_moves_the_styles_most():
     for layer in generator.style_space(with_rgb=True):
         torch.nn.init.normal_(layer.weight, std=0.01)
         layer.weight.data[:, 5] += torch.randn(len(layer.weight))
-    first, second = (sefa_direction(generator, component)[0] for component in (0, 1))
+    first = sefa_direction(generator, 0)[0]
+    second = sefa_direction(generator, 1)[0]
     assert first[5] > 0.99
     assert first.norm() == pytest.approx(1, abs=1e-5)
     assert (first @ second).abs() < 1e-5

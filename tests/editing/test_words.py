@@ -44,9 +44,8 @@ def test_a_face_that_already_matches_changes_little():
     codes[:, :2, 0] = TARGET_SCORE
     assert load_change("a man", "a mustache", backwards=False)[0](codes)[0, 0].item() == pytest.approx(MIN_SCORE_GAIN)
     codes[:, :2, 0] = 0.5
-    forwards, backwards = (
-        load_change("a man", "a mustache", is_reversed)[0](codes)[0, 0].item() for is_reversed in (False, True)
-    )
+    forwards = load_change("a man", "a mustache", False)[0](codes)[0, 0].item()
+    backwards = load_change("a man", "a mustache", True)[0](codes)[0, 0].item()
     assert forwards == pytest.approx(TARGET_SCORE - 0.5)
     assert backwards == pytest.approx(TARGET_SCORE + 0.5)
 

@@ -14,7 +14,9 @@ def test_each_fault_shows_in_its_own_score():
     source = panning(10) + noise
     truth = with_rims(source)
     scorer = SteadyScorer(source, flickering(truth))
-    edit, ideal, unedited = (scorer.score(video) for video in (flickering(truth), truth, source))
+    edit = scorer.score(flickering(truth))
+    ideal = scorer.score(truth)
+    unedited = scorer.score(source)
     assert (edit["detail"], edit["kept"]) == pytest.approx((1, 1))
     assert min(edit["near"], edit["far"]) > 5
     assert ideal == pytest.approx({"near": 1, "far": 1, "detail": 1, "kept": 1}, abs=0.2)

@@ -113,7 +113,8 @@ def test_the_depth_of_landmarks_is_left_out(run, axes) -> None:
 
 def test_smoothing_reduces_jitter_of_the_crop(run) -> None:
     shaken = MOVING + np.random.default_rng(0).standard_normal(MOVING.shape)
-    unsmoothed, smooth = (run(make_clip(30), shaken, smoothing_s=s).quads for s in (0.0, 0.12))
+    unsmoothed = run(make_clip(30), shaken, smoothing_s=0.0).quads
+    smooth = run(make_clip(30), shaken, smoothing_s=0.12).quads
     assert np.diff(smooth, 2, axis=0).std() < 0.3 * np.diff(unsmoothed, 2, axis=0).std()
 
 

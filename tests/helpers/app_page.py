@@ -105,7 +105,8 @@ class AppPage(Chromium):
         """Click something that starts a download, and save that under its suggested name."""
         with self.page.expect_download() as download:
             self.press(selector)
-        download.value.save_as(path := folder / download.value.suggested_filename)
+        path = folder / download.value.suggested_filename
+        download.value.save_as(path)
         return path
 
     def result(self, folder: Path) -> Path:

@@ -39,7 +39,8 @@ def colour_at(image: np.ndarray, head: Head, point: int) -> np.ndarray:
 
 def make_up(image: np.ndarray, head: Head) -> np.ndarray:
     """With translucent lipstick and blush."""
-    outer, inner = (fill_polygon(head.points[lips], image.shape[:2]) for lips in (mesh.OUTER_LIPS, mesh.INNER_LIPS))
+    outer = fill_polygon(head.points[mesh.OUTER_LIPS], image.shape[:2])
+    inner = fill_polygon(head.points[mesh.INNER_LIPS], image.shape[:2])
     distances = np.linalg.norm(np.indices(image.shape[:2]).T - head.points[RIGHT_CHEEK, 1::-1], axis=2).T
     blush = np.exp(-((distances / (0.22 * head.pose.scale)) ** 2))
     tint = (outer - inner).clip(0)[..., None] * [0, 0.6, 0.4] + blush[..., None] * [0, 0.18, 0.08]
@@ -66,7 +67,8 @@ def through_image_model(image: np.ndarray, factor: float) -> np.ndarray:
     moved = cv2.warpAffine(image, shift, image.shape[1::-1], flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REFLECT)
     scaled = Image.fromarray(moved).resize((round(factor * image.shape[1]), round(1.02 * factor * image.shape[0])))
     tinted = (255 * (np.asarray(scaled) / 255) ** 0.94 * [1.03, 1, 0.95] + 2).clip(0, 255).astype(np.uint8)
-    Image.fromarray(tinted).save(file := io.BytesIO(), "JPEG", quality=85)
+    file = io.BytesIO()
+    Image.fromarray(tinted).save(file, "JPEG", quality=85)
     return np.asarray(Image.open(file))
 
 

@@ -6,8 +6,8 @@ import torch
 from videos import moving_square
 
 from tempcons.base.frames import Frames
-from tempcons.consistency.mask_images import PairMasks
 from tempcons.consistency.metrics.evaluate import VideoMetrics
+from tempcons.consistency.monitoring.mask_images import PairMasks
 from tempcons.run.metrics.full_frames import Metrics
 from tempcons.run.report.report import Run
 from tempcons.video.write import VideoSettings, write_video

@@ -97,7 +97,8 @@ class Operations(TorchDispatchMode):
         given = real_tensors((*args, *kwargs.values()))
         if not any(places := [on_gpu(t) for t in given]):  # results are on the CPU unless they are marked
             return func(*args, **kwargs)
-        is_mixed = (name := func._schema.name).startswith(MIXED)
+        name = func._schema.name
+        is_mixed = name.startswith(MIXED)
         # A single number may be on the CPU, not the other way round.
         if not is_mixed and any(not gpu and t.dim() and t.numel() for t, gpu in zip(given, places, strict=True)):
             shapes = [(tuple(t.shape), device_of(t).type) for t in given]

@@ -81,7 +81,7 @@ def random_weights(folder: Path) -> Iterator[Path]:
         patch.setattr("tempcons.run.metrics.kept_motion.SIZE", 32)  # as small as the tiny generator's images
         patch.setattr("tempcons.base.cache.stages.release_freed_memory", lambda: None)  # there is little to return
         patch.setattr("tempcons.faces.attributes.detect_attributes", lambda *_: [])  # as these weights would say
-        patch.setattr("tempcons.consistency.mask_images.SAVED_PAIRS", 1)
+        patch.setattr("tempcons.consistency.monitoring.mask_images.SAVED_PAIRS", 1)
         trunk = registry.entry("alexnet").path
         trunk.parent.mkdir()
         for name, path in tracking.items():

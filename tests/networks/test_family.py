@@ -30,7 +30,8 @@ def test_lpips_rejects_weights_of_another_network(tmp_path):
 
 def test_the_generator_may_be_a_checkpoint_of_any_size_without_a_mean_code(tmp_path):
     def loaded(seed: int):
-        torch.save({"g_ema": tiny_generator(seed).state_dict()}, path := tmp_path / "mine.pt")
+        path = tmp_path / "mine.pt"
+        torch.save({"g_ema": tiny_generator(seed).state_dict()}, path)
         return load_family(parsed(f"family.generator={path}").family, torch.device("cpu"))
 
     with random_weights(tmp_path / "weights"):

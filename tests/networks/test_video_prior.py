@@ -25,7 +25,9 @@ def test_any_size_comes_back_at_its_size(size):
 
 
 def test_weights_follow_the_seed():
-    first, same, other = (VideoPriorNet(width=4, seed=seed).output.weight for seed in (1, 1, 2))
+    first = VideoPriorNet(width=4, seed=1).output.weight
+    same = VideoPriorNet(width=4, seed=1).output.weight
+    other = VideoPriorNet(width=4, seed=2).output.weight
     assert torch.equal(first, same)
     assert not torch.equal(first, other)
 

@@ -53,7 +53,8 @@ def test_a_wrong_nested_parameter_is_one_error(argument, capsys, tmp_path):
 )
 def test_a_trial_warns_unless_it_logs_online(sweep_id, setting, warning, capsys, tmp_path, monkeypatch):
     monkeypatch.setenv("WANDB_SWEEP_ID", sweep_id)
-    monkeypatch.setattr(command, "run", run := Mock())
+    run = Mock()
+    monkeypatch.setattr(command, "run", run)
     ended = train([setting, "--phase2={'steps': 20}"], capsys, tmp_path)
     assert ended.code == 0
     assert run.call_args.args[0].phase2.steps == 20

@@ -27,19 +27,22 @@ FORMS = {
 
 @pytest.mark.parametrize("form", FORMS)
 def test_each_form_gives_the_same_codes(tmp_path, form):
-    torch.save(FORMS[form], path := tmp_path / "codes.pt")
+    path = tmp_path / "codes.pt"
+    torch.save(FORMS[form], path)
     assert in_shape(read_codes(path), (3, 5)).equal(CODES)
 
 
 def test_an_empty_marker_is_ignored(tmp_path):
-    save_file({"samples": CODES, "latent_format_version_0": torch.empty(0)}, path := tmp_path / "clip.latent")
+    path = tmp_path / "clip.latent"
+    save_file({"samples": CODES, "latent_format_version_0": torch.empty(0)}, path)
     assert read_codes(path).equal(CODES)
 
 
 @pytest.mark.parametrize("name", ["{}.pt", "frame{}/0.pt"])
 def test_a_folder_is_read_in_the_order_of_its_numbers(tmp_path, name):
     for number, code in BY_NUMBER.items():
-        (path := tmp_path / name.format(number)).parent.mkdir(exist_ok=True)
+        path = tmp_path / name.format(number)
+        path.parent.mkdir(exist_ok=True)
         torch.save(code[None], path)
         for other in f"._{path.name}", "preview.png":
             path.with_name(other).touch()
@@ -58,7 +61,8 @@ def test_a_folder_is_read_in_the_order_of_its_numbers(tmp_path, name):
     ],
 )
 def test_other_contents_are_one_error(tmp_path, contents, message):
-    torch.save(contents, path := tmp_path / "codes.pt")
+    path = tmp_path / "codes.pt"
+    torch.save(contents, path)
     with pytest.raises(InputError, match=message):
         read_codes(path)
 
@@ -69,7 +73,8 @@ def test_an_empty_folder_is_one_error(tmp_path):
 
 
 def test_a_pickled_npy_is_refused_with_a_conversion_that_works(tmp_path):
-    np.save(path := tmp_path / "codes.npy", FORMS["by name"])
+    path = tmp_path / "codes.npy"
+    np.save(path, FORMS["by name"])
     with pytest.raises(InputError, match=r"pickled.*torch.save\(numpy.load\(FILE, allow_pickle=True\).tolist\(\)"):
         read_codes(path)
     torch.save(np.load(path, allow_pickle=True).tolist(), tmp_path / "new.pt")
@@ -78,7 +83,8 @@ def test_a_pickled_npy_is_refused_with_a_conversion_that_works(tmp_path):
 
 @pytest.mark.parametrize("is_noise", [False, True])
 def test_codes_of_another_space_get_a_warning(caplog, is_noise):
-    codes = (generator := tiny_generator()).sample_codes(4, torch.Generator().manual_seed(0))
+    generator = tiny_generator()
+    codes = generator.sample_codes(4, torch.Generator().manual_seed(0))
     noise = 2.4 * codes.std() * torch.randn_like(codes)  # z is this much larger than the default generator's W
     tempcons.prepare_phases(generator, noise if is_noise else codes, "flow=dis")
     assert ("far from the generator's own" in caplog.text) == is_noise

@@ -285,7 +285,8 @@ def hashed_modules(module: str) -> set[str]:
     names = set()
     pending = [module]
     while pending:
-        names.add(name := pending.pop())
+        name = pending.pop()
+        names.add(name)
         pending += set(code_hash._read_once(code_hash.ROOT, name)[1]) - names
     return names
 
@@ -298,7 +299,11 @@ def test_all_code_that_a_stage_runs_is_in_its_key(run, settings, tmp_path, monke
     def traced_get(self, stage, depends, make, resumable=False):
         def traced_make(folder):
             called = set()
-            threading.setprofile(record := lambda frame, *_: called.add(frame.f_globals.get("__name__") or ""))
+
+            def record(frame, *_):
+                called.add(frame.f_globals.get("__name__") or "")
+
+            threading.setprofile(record)
             sys.setprofile(record)
             try:
                 return make(folder)

@@ -68,7 +68,8 @@ def read_subtitles(path: Path) -> dict[tuple[int, int], bytes]:
     with av.open(str(path)) as container:
         for packet in container.demux(container.streams.subtitles[0]):
             for subtitle in packet.decode() if packet.size > 2 else ():
-                start, length = (round(1000 * ticks * packet.time_base) for ticks in (packet.pts, packet.duration))
+                start = round(1000 * packet.pts * packet.time_base)
+                length = round(1000 * packet.duration * packet.time_base)
                 texts[start, start + length] = subtitle.dialogue.strip()
     return texts
 

@@ -89,9 +89,8 @@ def change_outside(region: str, person: Person, edited: Clip) -> float:
     height = load_template().shape[:, 1]
     size = source.shape[:2]
     to_source = crop_to_source(crop.quad, len(crop.pixels))
-    hair, background = (
-        cv2.warpAffine(mask, to_source, size[::-1]) for mask in (crop.masks.hair, crop.masks.background)
-    )
+    hair = cv2.warpAffine(crop.masks.hair, to_source, size[::-1])
+    background = cv2.warpAffine(crop.masks.background, to_source, size[::-1])
     if region == "hair":  # new hair or a hat covers some of the background
         after = WideCrop.from_frame(head, RgbBuffer(edited.frames.take(0))).masks.background
         background = np.minimum(background, cv2.warpAffine(after, to_source, size[::-1]))

@@ -110,7 +110,8 @@ def label_portrait(
     headwear = np.zeros(SHAPE)
     likeness = skin_likeness(image, cheeks)
     if hair[cheeks].mean() > MAX_HAIR_ON_SKIN:
-        hair, hair_weight = hair * (1 - face), np.maximum(face * (height > -0.3), 1 - hair)
+        hair_weight = np.maximum(face * (height > -0.3), 1 - hair)
+        hair = hair * (1 - face)
     hair *= 1 - likeness * cv2.erode(face, disc(9)) * (height > 0.2)
     if has_beard:  # a beard belongs to the face
         chin = points[template.shape[:, 1] > 0.4]

@@ -181,10 +181,8 @@ def frame_view(frames: LabelledFrames, index: int, view: np.ndarray, outside: fl
     """Crop a labelled frame; ``view`` (2, 3) maps its head crop to the sample; ``outside`` weighs what it lacks."""
     matrix = view @ np.vstack([source_to_crop(head_quad(frames.meshes[index]), SIZE), [0, 0, 1]])
     smooth = blur(frames.images[index], 0.35 / float(np.linalg.norm(matrix[1, :2])))
-    image, masks = (
-        cv2.warpAffine(array, matrix, X.shape, borderMode=cv2.BORDER_REPLICATE) / np.float32(255)
-        for array in (smooth, frames.masks[index])
-    )
+    image = cv2.warpAffine(smooth, matrix, X.shape, borderMode=cv2.BORDER_REPLICATE) / np.float32(255)
+    masks = cv2.warpAffine(frames.masks[index], matrix, X.shape, borderMode=cv2.BORDER_REPLICATE) / np.float32(255)
     weights = np.dstack(
         len(CLASSES) * [cv2.warpAffine(np.ones(smooth.shape[:2], np.float32), matrix, X.shape).clip(outside)]
     )

@@ -12,7 +12,8 @@ OWN_CGROUPS = Path("/proc/self/cgroup")
 def available_cpus() -> int:
     """Return the number of CPUs in the affinity mask, or the CPU quota rounded up if that is less; at least 1."""
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    return min([cores, *(math.ceil(quota) for folder in _cgroup_folders() if (quota := _quota(folder)))])
+    quotas = map(_quota, _cgroup_folders())
+    return min([cores, *(math.ceil(quota) for quota in quotas if quota)])
 
 
 def _cgroup_folders() -> Iterator[Path]:

@@ -70,7 +70,8 @@ def has_nvidia_card() -> bool:
     """Return whether Linux lists one of NVIDIA's GPUs, which it does without a driver too."""
     with suppress(OSError):
         for device in PCI_DEVICES.iterdir():
-            vendor, kind = ((device / name).read_text(encoding="utf-8") for name in ("vendor", "class"))
+            vendor = (device / "vendor").read_text(encoding="utf-8")
+            kind = (device / "class").read_text(encoding="utf-8")
             if vendor.startswith(NVIDIA_VENDOR) and kind.startswith(DISPLAY_CLASS):
                 return True
     return False

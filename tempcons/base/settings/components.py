@@ -105,9 +105,10 @@ class Component:
         unset = [name for name in declared if named.get(name) is None and name not in by_position]
         named |= {name: defaults[name] for name in unset if name in defaults}
         if not any(parameter.kind is parameter.VAR_KEYWORD for parameter in parameters):
-            for name in named.keys() - set(declared):
-                hint = near_names(str(name), declared) if declared else f"{self.target} has none"
-                raise ConfigError("config", f"no setting {self.where}.{name}", hint)
+            for name in named:
+                if name not in declared:
+                    hint = near_names(str(name), declared) if declared else f"{self.target} has none"
+                    raise ConfigError("config", f"no setting {self.where}.{name}", hint)
         for name in (p.name for p in parameters if p.default is p.empty and p.kind in _NAMED):
             if name not in (*named, *by_position) and not self.values.get(PARTIAL):
                 raise ConfigError("config", f"{self.where}.{name} is not set", f"{self.target} needs it")

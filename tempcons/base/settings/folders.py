@@ -22,7 +22,8 @@ def folder_of(source: str) -> Path | None:
     if scheme != "pkg":
         return Path(path).expanduser().resolve()
     package, *subfolders = re.split("[./]", path)
-    locations = (spec := find_spec(package)) and spec.submodule_search_locations
+    spec = find_spec(package)
+    locations = spec and spec.submodule_search_locations
     return Path(next(iter(locations)), *subfolders) if locations else None
 
 

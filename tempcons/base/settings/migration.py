@@ -185,8 +185,9 @@ def _migrate_inversion(values: dict[str, Any]) -> dict[str, Any] | str:
     if values.get("pivotal"):
         method = {TARGET: old.INVERSIONS["pti"], "pivot": method, "pivotal": values["pivotal"]}
     known = ("name", TARGET, "pivot", "projection", "codes", "noise", "pivotal", "network")
-    for key in values.keys() - set(known):
-        raise ConfigError("config", f"no setting inversion.{key}", near_names(str(key), known[2:]))
+    for key in values:
+        if key not in known:
+            raise ConfigError("config", f"no setting inversion.{key}", near_names(str(key), known[2:]))
     return method
 
 

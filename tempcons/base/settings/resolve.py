@@ -27,8 +27,9 @@ def resolve_settings(
     """
     raw = settings_of_run(config, origin, on_gpu)
     composed = migrate(plain_values(OmegaConf.create(raw)))
-    for name in composed.keys() - set(known):
-        raise ConfigError("config", f"no setting {name}", suggest_setting(str(name), known))
+    for name in composed:
+        if name not in known:
+            raise ConfigError("config", f"no setting {name}", suggest_setting(str(name), known))
     for group in ("losses", "callbacks"):
         if not isinstance(entries := composed.get(group) or {}, dict):  # Hydra found no folder of that name
             hint = f"add --config-dir=FOLDER with {group}/NAME.yaml, or set +{group}.NAME.{TARGET}=MODULE.CLASS"
@@ -55,7 +56,8 @@ def settings_of_run(config: DictConfig, origin: Origin, on_gpu: bool) -> dict[st
     for where, old, left_over in origin.replaced_targets():
         if isinstance(new := (section := section_of(raw, where)).get(TARGET), str):
             make_importable((old, new), origin.folders)
-            replaced, chosen = (Component({TARGET: TARGETS.get(target, target)}, where) for target in (old, new))
+            replaced = Component({TARGET: TARGETS.get(old, old)}, where)
+            chosen = Component({TARGET: TARGETS.get(new, new)}, where)
             for name in left_over & chosen.arguments_not_inherited(replaced):
                 section.pop(name, None)
     return raw

@@ -126,7 +126,8 @@ def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geome
     """Unwrap one reference frame's images before and after the edit, and keep the reliable part of the change."""
     template = load_template()
     regions = _chart_regions()
-    old, new = (_unwrap(image, points).clip(0) + DARK for image, points in zip(images, meshes, strict=True))
+    old = _unwrap(images[0], meshes[0]).clip(0) + DARK
+    new = _unwrap(images[1], meshes[1]).clip(0) + DARK
     frontal = signed_areas(append_rings(template.shape), template.triangles).clip(1e-4)
     scale = template.pose_of(meshes[0]).scale
     facing = signed_areas(append_rings(meshes[0]), template.triangles) / scale**2 / frontal

@@ -73,7 +73,8 @@ def fit_lens(darkening: np.ndarray) -> tuple[LensShape, float, float]:
 
     def evaluate(values: np.ndarray, sigma: float) -> tuple[np.ndarray, np.ndarray]:
         """Return the residuals and the darkening of rim, lens and background, after a blur of ``sigma`` samples."""
-        target, *masks = (blur(image, sigma).ravel() for image in (darkening, *_rim_and_lens_masks(LensShape(*values))))
+        target = blur(darkening, sigma).ravel()
+        masks = [blur(mask, sigma).ravel() for mask in _rim_and_lens_masks(LensShape(*values))]
         basis = np.column_stack([*masks, np.ones(X.size)])
         coefficients = np.linalg.lstsq(basis, target, rcond=None)[0]
         coefficients[0] = max(coefficients[0], 0)
@@ -94,7 +95,8 @@ def _rim_and_lens_masks(lens: LensShape) -> tuple[np.ndarray, np.ndarray]:
     """Return soft masks (H, W) of the rim and the lens at X and Y."""
     level = lens.level(X, Y)
     distance = (level - 1) / (np.hypot(*np.gradient(level, STEP)) + 1e-6)
-    inside, outside = (expit((edge - distance) / (STEP / 3)) for edge in (-lens.thickness / 2, lens.thickness / 2))
+    inside = expit((-lens.thickness / 2 - distance) / (STEP / 3))
+    outside = expit((lens.thickness / 2 - distance) / (STEP / 3))
     return outside - inside, inside
 
 

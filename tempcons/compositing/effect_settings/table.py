@@ -163,7 +163,8 @@ class Effect:
             finding = error.what if where in error.what else f"{where}: {error.what}"
             raise ConfigError("config", finding, error.hint) from error
         set_keys = [key for key in LAYERS_OF if getattr(effect, key) != getattr(cls(), key)]
-        for key in (key for key in set_keys if effect.layer not in LAYERS_OF[key]):
+        if ignored := [key for key in set_keys if effect.layer not in LAYERS_OF[key]]:
+            key = ignored[0]
             needed = " or ".join(f"layer: {layer}" for layer in LAYERS_OF[key])
             if "layer" in values:
                 raise ConfigError("config", f"{where}: layer: {effect.layer} ignores {key}", f"it needs {needed}")
@@ -202,8 +203,9 @@ class EffectTable:
     combinations: dict[str, Combination] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        for dye in self.shades.keys() - set(DYES):
-            raise ConfigError("config", f"no dye {dye!r}", f"known: {', '.join(DYES)}")
+        for dye in self.shades:
+            if dye not in DYES:
+                raise ConfigError("config", f"no dye {dye!r}", f"known: {', '.join(DYES)}")
         shades = [item for colours in self.shades.values() for item in colours.items()]
         for name, colour in shades:
             if not re.fullmatch("#[0-9a-fA-F]{6}", colour):

@@ -67,7 +67,9 @@ def fit_displacement(sources: np.ndarray, before: np.ndarray, after: np.ndarray,
     gaps = []
     _, _, contours = _gap_pairs()
     for old, new in zip(before, after, strict=True):
-        old, new = (template.pose_of(points).to_head(points) for points in (old, new))  # an edit doesn't turn the head
+        # An edit doesn't turn the head.
+        old = template.pose_of(old).to_head(old)
+        new = template.pose_of(new).to_head(new)
         offsets.append(_keeping_gaps(new - old))
         gaps.append([np.bincount(contours, _gaps(shape)[:, 1]) / np.bincount(contours) for shape in (old, new)])
     old_gaps, new_gaps = np.average(gaps, axis=0, weights=weights)

@@ -51,7 +51,8 @@ def _lower_lid(head: Head, frame: FrameBuffer, contour: np.ndarray, amount: floa
     x, y = np.moveaxis(grid @ axes, 2, 0)
     upright = points @ axes
     half = len(contour) // 2
-    upper, lower = (_curve(part, x) for part in (upright[: half + 1], np.vstack([upright[half:], upright[:1]])))
+    upper = _curve(upright[: half + 1], x)
+    lower = _curve(np.vstack([upright[half:], upright[:1]]), x)
     left = upright[:, 0].min()
     right = upright[:, 0].max()
     inside = ramp(np.minimum(x - left, right - x), (-CORNER, 0.0))

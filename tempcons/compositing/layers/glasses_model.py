@@ -82,7 +82,8 @@ class GlassesModel:
         depth = max(lens.thickness, MIN_RIM_DEPTH) / 2
         heavier_on_top = 1 - 0.2 * (outline[:, 1] - lens.y) / lens.half_height
         rim = _sweep(self.on_front(outline), [0, 0, 1], half * heavier_on_top, depth, closed=True)
-        inner, outer = (outline[np.argmax((outline - lens.centre) @ towards)] for towards in ([-1, -0.45], [1, -0.55]))
+        inner = outline[np.argmax((outline - lens.centre) @ [-1, -0.45])]
+        outer = outline[np.argmax((outline - lens.centre) @ [1, -0.55])]
         across = np.linspace(-1, 1, 7)
         arch = np.column_stack([inner[0] * across, inner[1] + 0.03 * across**2])
         bridge = _sweep(self.on_front(arch), [0, 0, 1], 1.1 * half, depth)

@@ -177,7 +177,10 @@ class HairColour(DyeLayer):
         intensity = _intensity(before)
         unit = head.pose.scale / view.step
         shading = masked_blur(cv2.log(coarse), np.square(mask * mask), STRANDS * unit)
-        probability, _, reach, _, strays = (part[cells] for part in (*maps, strays))
+        probability, _, reach, _ = maps
+        probability = probability[cells]
+        reach = reach[cells]
+        strays = strays[cells]
         slope, offset = strand_matte(coarse, mask, strays, MATTE_RADIUS * unit)
         alpha = (view.upsample(slope) * intensity + view.upsample(offset)).clip(0, 1)
         density = _hair_density(before, model.colour * head.light, head.light)

@@ -86,7 +86,8 @@ def lip_mask(head: Head, view: Viewport, image: np.ndarray) -> np.ndarray:
     """Segment the visible lips, without teeth and skin, in a viewport's image (H, W, 3) float32; (H, W) in [0, 1]."""
     scale = head.pose.scale
     points = view.local(head.points)
-    outer, inner = (fill_polygon(points[contour], view.size) for contour in (mesh.OUTER_LIPS, mesh.INNER_LIPS))
+    outer = fill_polygon(points[mesh.OUTER_LIPS], view.size)
+    inner = fill_polygon(points[mesh.INNER_LIPS], view.size)
     # A blurred mask approximates the signed distance from its edge, which lies at 0.5.
     mouth = blur(outer, EDGE_SIGMA * scale)
     opening = blur(inner, EDGE_SIGMA * scale)

@@ -121,5 +121,6 @@ def _remaining_hair(has_hair_colour: np.ndarray, near_hair: np.ndarray, points: 
 
 def _is_nearer(image: np.ndarray, colour: np.ndarray, other: np.ndarray) -> np.ndarray:
     """Return a soft mask (h, w) of where an image (h, w, 3) is nearer to one colour than to another."""
-    to_colour, to_other = (np.linalg.norm(image - values, axis=2) for values in (colour, other))
+    to_colour = np.linalg.norm(image - colour, axis=2)
+    to_other = np.linalg.norm(image - other, axis=2)
     return ramp(to_other / (to_colour + to_other + 1), (0.4, 0.6)).astype(np.float32)

@@ -72,10 +72,9 @@ class SmoothSkin(Layer):
         base += blur((small - base) * weights, sigma) / total
         detail = source - grid.upsample(base)
         pores = cv2.subtract(source, blur(source, max(PORE_SIGMA * scale, 0.6)))
-        edges, strands = (
-            np.sqrt(blur(grid.downsample(gray(band) ** 2), window * unit)) / (gray(base).clip(0) + 2 * DARK)
-            for band, window in ((detail, CONTRAST_SIGMA), (pores, 2 * CONTRAST_SIGMA))
-        )
+        base_level = gray(base).clip(0) + 2 * DARK
+        edges = np.sqrt(blur(grid.downsample(gray(detail) ** 2), CONTRAST_SIGMA * unit)) / base_level
+        strands = np.sqrt(blur(grid.downsample(gray(pores) ** 2), 2 * CONTRAST_SIGMA * unit)) / base_level
         is_flat = 1 - ramp(edges / depth, CONTRAST_RAMP)
         beard = blur(beard_area(head, grid), BLEMISH_SIGMA * unit)
         bare = skin * is_flat * (1 - beard) + np.float32(1e-6)

@@ -38,7 +38,8 @@ def strand_directions(intensity: np.ndarray, hair: np.ndarray, unit: float) -> n
         # Extend the mask downwards, so that the ends of the hair don't count as an outline.
         (OUTLINE_CONTRAST * coarse_blur(np.maximum.accumulate(hair), OUTLINE_SIGMA * unit), 1.0),
     ):
-        x, y = (cv2.Sobel(image, cv2.CV_32F, *order, scale=1 / 8) for order in ((1, 0), (0, 1)))
+        x = cv2.Sobel(image, cv2.CV_32F, 1, 0, scale=1 / 8)
+        y = cv2.Sobel(image, cv2.CV_32F, 0, 1, scale=1 / 8)
         weight = weight / (np.sqrt(x * x + y * y) + 0.1)  # otherwise one strong edge would set the direction
         tensor += cv2.merge([weight * (x * x - y * y), weight * 2 * x * y])
     cos, sin = cv2.split(coarse_blur(tensor, ORIENTATION_SIGMA * unit))
@@ -52,7 +53,9 @@ def straightness(intensity: np.ndarray, hair: np.ndarray, unit: float) -> float:
     mass = cv2.erode(inside, disc(round(MASS_WIDTH * unit) | 1)) > 0
     if not mass.any():
         return 0.0
-    x, y = (cv2.Sobel(blur(intensity, 0.7), cv2.CV_32F, *order)[mass] for order in ((1, 0), (0, 1)))
+    smoothed = blur(intensity, 0.7)
+    x = cv2.Sobel(smoothed, cv2.CV_32F, 1, 0)[mass]
+    y = cv2.Sobel(smoothed, cv2.CV_32F, 0, 1)[mass]
     u, v = strand_directions(intensity, hair, unit)[mass].T
     along, across = np.median(np.abs([x * u + y * v, x * v - y * u]), axis=1)
     return float((1 - ramp(along / (across + 1e-3), CURL_RAMP)) * ramp(mass.sum() / inside.sum(), MASS_RAMP))
@@ -62,7 +65,8 @@ def blur_along(image: np.ndarray, directions: np.ndarray, length: float, passes:
     """Blur an image (h, w, ...) float32 along ``directions`` (h, w, 2), about ``length`` px to both sides."""
     grid = pixel_grid(image.shape)
     for step in (length / 2 ** np.arange(1, passes + 1)).tolist():
-        ahead, behind = (sample(image, cv2.scaleAdd(directions, side * step, grid)) for side in (1, -1))
+        ahead = sample(image, cv2.scaleAdd(directions, step, grid))
+        behind = sample(image, cv2.scaleAdd(directions, -step, grid))
         image = cv2.addWeighted(image, 1 / 3, ahead + behind, 1 / 3, 0)
     return image
 

@@ -75,7 +75,8 @@ def chart_coordinates() -> tuple[np.ndarray, np.ndarray]:
 @cache
 def texels_per_eye_distance() -> float:
     """Return the chart's resolution in the middle of the face."""
-    on_chart, on_face = (np.subtract(*points[mesh.EYE_CORNERS]) for points in (chart_points(), load_template().shape))
+    on_chart = np.subtract(*chart_points()[mesh.EYE_CORNERS])
+    on_face = np.subtract(*load_template().shape[mesh.EYE_CORNERS])
     return float(np.linalg.norm(on_chart) / np.linalg.norm(on_face))
 
 
@@ -168,7 +169,8 @@ class Surface(Layer):
         view = Viewport.around(append_rings(head.points), frame.size)
         if min(view.size) < 8 or not is_monochrome(frame.read(view.slices)):
             return self
-        darken, brighten = (cv2.merge([gray(texture)] * 3) for texture in (self.darken, self.brighten))
+        darken = cv2.merge([gray(self.darken)] * 3)
+        brighten = cv2.merge([gray(self.brighten)] * 3)
         return Surface(darken, brighten, self.displacement)
 
     @cached_property

@@ -68,7 +68,9 @@ def detail_patches(
 
     def compute_terms(index: int) -> CropValues:
         """Stack k, the change, and the image that replaces the source where k is 0, as (size, size, 7)."""
-        old, new = (render(index, size) for render in renderers)
+        render_old, render_new = renderers
+        old = render_old(index, size)
+        new = render_new(index, size)
         source = load_crop(geometry.aligned.frames, index, GRID)
         coarse_old = resized_square(old, GRID)
         coarse_new = resized_square(new, GRID)
@@ -97,7 +99,8 @@ def preserves_eyes(geometry: Geometry, before: Frames, after: Frames) -> bool:
     """Return whether an edit leaves the eyes nearly unchanged, rather than closing them or opening them wide."""
     changed = total = 0.0
     for index in evenly_spaced(len(before), SAMPLED_FRAMES):
-        old, new = (high_pass(load_crop(frames, index, GRID)) for frames in (before, after))
+        old = high_pass(load_crop(before, index, GRID))
+        new = high_pass(load_crop(after, index, GRID))
         eyes = region_mask(geometry, index, GRID, "both eyes")
         changed = changed + float(((new - old)[eyes] ** 2).sum())
         total = total + float((old[eyes] ** 2).sum())
@@ -111,7 +114,8 @@ def detail_weight(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     """
     old = high_pass(before)
     new = high_pass(after)
-    covariance, variance = (blur(gray(old * other), FINE_SIGMA) + NOISE_STD**2 for other in (new, old))
+    covariance = blur(gray(old * new), FINE_SIGMA) + NOISE_STD**2
+    variance = blur(gray(old * old), FINE_SIGMA) + NOISE_STD**2
     change = np.sqrt(blur(gray((new - old) ** 2), FINE_SIGMA))
     remaining = ramp(covariance / variance, REMAINING_RAMP)
     removed = cv2.dilate(ramp(change, CHANGE_RAMP) * (1 - remaining), disc(DILATION))

@@ -89,7 +89,8 @@ def removed_rim_mask(before: np.ndarray, after: np.ndarray) -> np.ndarray:
 
 def tinted_lens_mask(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     """Return a mask (GRID, GRID) in [0, 1] around lenses that hid the eyes, from two images (GRID, GRID, 3)."""
-    old, new = (np.log(blur(gray(image).clip(0), 1) + LOG_OFFSET) for image in (before, after))
+    old = np.log(blur(gray(before).clip(0), 1) + LOG_OFFSET)
+    new = np.log(blur(gray(after).clip(0), 1) + LOG_OFFSET)
     lenses = cv2.morphologyEx(ramp(new - old, TINT_RAMP), cv2.MORPH_OPEN, disc(MIN_LENS_WIDTH))
     closed = cv2.morphologyEx(lenses, cv2.MORPH_CLOSE, disc(RIM_DILATION))
     return blur(cv2.dilate(closed, disc(RIM_DILATION)), FINE_SIGMA)

@@ -115,8 +115,10 @@ def jaw_reference_frames(geometry: Geometry, before: Frames, after: Frames) -> l
     """
     changes, shaved = [], False
     for index in evenly_spaced(len(before), SAMPLED_FRAMES):
-        old, new = (load_crop(frames, index, OUTLINE_GRID) for frames in (before, after))
-        face, jaw = (region_mask(geometry, index, OUTLINE_GRID, region) for region in ("face", "jaw"))
+        old = load_crop(before, index, OUTLINE_GRID)
+        new = load_crop(after, index, OUTLINE_GRID)
+        face = region_mask(geometry, index, OUTLINE_GRID, "face")
+        jaw = region_mask(geometry, index, OUTLINE_GRID, "jaw")
         changes.append(channel_max(abs(new - old))[jaw & ~dilated(face, JAW_MARGIN)])
         crops = (load_crop(frames, index, GRID) for frames in (geometry.aligned.frames, before, after))
         shaved |= bool(removed_stubble_mask(*crops).any())
@@ -132,8 +134,10 @@ def recolours_long_hair(geometry: Geometry, before: Frames, after: Frames) -> bo
     """
     changes = []
     for index in evenly_spaced(len(before), SAMPLED_FRAMES):
-        old, new = (load_crop(frames, index, OUTLINE_GRID) for frames in (before, after))
-        face, head = (region_mask(geometry, index, OUTLINE_GRID, region) for region in ("face", "head"))
+        old = load_crop(before, index, OUTLINE_GRID)
+        new = load_crop(after, index, OUTLINE_GRID)
+        face = region_mask(geometry, index, OUTLINE_GRID, "face")
+        head = region_mask(geometry, index, OUTLINE_GRID, "head")
         crown = head & ~face & (abs(np.arange(OUTLINE_GRID) / OUTLINE_GRID - 0.5) < 0.15)
         is_hair = abs(old - np.median(old[crown], axis=0)).max(2, keepdims=True) < HAIR_TOLERANCE  # not background
         changes.append([((new - old) * is_hair)[part].mean(0) for part in (head & ~face, jaw_surround_mask(face))])

@@ -95,7 +95,8 @@ def plan_pastes(
 def style_colours(before: Frames, after: Frames) -> np.ndarray:
     """Fit an affine colour map (3, 4) from the crops before a style to those after it, by least squares."""
     indices = evenly_spaced(len(before), COLOUR_FRAMES)
-    old, new = (frames.take(indices)[:, ::4, ::4].reshape(-1, 3).astype(np.float32) for frames in (before, after))
+    old = before.take(indices)[:, ::4, ::4].reshape(-1, 3).astype(np.float32)
+    new = after.take(indices)[:, ::4, ::4].reshape(-1, 3).astype(np.float32)
     return np.linalg.lstsq(np.column_stack([old, np.ones(len(old), np.float32)]), new, rcond=None)[0].T
 
 

@@ -90,7 +90,9 @@ def _interpolate_patches(ends: dict[int, Patch], frames: Frames) -> Iterator[Pat
         warped = []
         weights = []
         for index, other in ((first, last), (last, first)):
-            flow, visible = (cv2.resize(part, (size, size))[window] for part in correspond(source, sources[index]))
+            flow, visible = correspond(source, sources[index])
+            flow = cv2.resize(flow, (size, size))[window]
+            visible = cv2.resize(visible, (size, size))[window]
             warped.append(sample(films[index], grid + flow * (size / GRID), cv2.INTER_CUBIC))
             weights.append(abs(other - current) * (visible + MIN_VISIBILITY))
         film = blend_films(warped, weights, morph=False)  # the phases have already aligned the two edits

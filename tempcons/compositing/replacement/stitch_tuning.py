@@ -72,7 +72,9 @@ def tune_borders(
         indices = list(positions)
         regions = {i: region_mask(geometry, i, size, config.region) for i in indices}
         masks = [border_masks(regions[i], aligned.quads[i], clip.frames.size, tuning) for i in indices]
-        border, content = (torch.from_numpy(np.stack(kind)[:, None]).float() for kind in zip(*masks, strict=True))
+        borders, contents = zip(*masks, strict=True)
+        border = torch.from_numpy(np.stack(borders)[:, None]).float()
+        content = torch.from_numpy(np.stack(contents)[:, None]).float()
         flows = last.select(indices).flows
         return Batch(codes[indices], aligned.frames.images(indices), frames.images(indices), border, content, flows)
 

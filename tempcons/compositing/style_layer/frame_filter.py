@@ -64,7 +64,8 @@ def flatten(image: np.ndarray, sigma: float, contrast: float) -> np.ndarray:
 def _lines(brightness: np.ndarray, unit: float) -> np.ndarray:
     """Source: Winnemoeller et al., "XDoG: An eXtended difference-of-Gaussians compendium", 2012."""
     log = cv2.log(brightness + BLACK_LEVEL)
-    fine, wide = (blur(log, 1.7 * sigma * unit) - blur(log, sigma * unit) for sigma in (1.0, 2.8))
+    fine = blur(log, 1.7 * unit) - blur(log, unit)
+    wide = blur(log, 1.7 * 2.8 * unit) - blur(log, 2.8 * unit)
     return np.tanh((24 * fine + 4 * wide - 0.08).clip(0))
 
 

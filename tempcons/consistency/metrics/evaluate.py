@@ -155,7 +155,7 @@ class Evaluator:
             following = frames.images([t + 1]).to(device)
             for rank, flow in flows.items():
                 pair = OwnFlow.estimate(flow, image, following, self.flow_size)
-                suffix = f"/{rank}" * (rank > 0)
+                suffix = f"/{rank}" if rank else ""
                 values |= {f"e_warp{suffix}": pair.e_warp, f"motion_px{suffix}": pair.motion_px}
             if 0 in flows and self.source is not None:
                 values["e_warp_lai2018"] = self._source_flow(self.source, (t, t + 1)).error(image, following)
@@ -181,7 +181,9 @@ class Evaluator:
         key = tuple(source.positions[list(pair)].tolist())
         if (flow := self.source_flows.get(key)) is None:
             height, width = reduced_size(self.direct.size, self.source_size)
-            a, b = (source.images([t]).to(self._device_of(self.flows[0])) for t in pair)
+            device = self._device_of(self.flows[0])
+            a = source.images([pair[0]]).to(device)
+            b = source.images([pair[1]]).to(device)
             flow = SourceFlow.estimate(self.flows[0], a, b, (height, width))
             if len(self.source_flows) * height * width < KEPT_FLOW_PIXELS:
                 self.source_flows[key] = flow

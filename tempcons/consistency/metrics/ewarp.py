@@ -42,7 +42,9 @@ class OwnFlow:
     @classmethod
     def estimate(cls, flow: FlowNetwork, a: Tensor, b: Tensor, size: int | None = None) -> OwnFlow:
         """Estimate the flow, after reducing the frames to a longer side of at most ``size`` px."""
-        a, b = (_resized(images, reduced_size((a.shape[2], a.shape[3]), size)) for images in (a, b))
+        reduced = reduced_size((a.shape[2], a.shape[3]), size)
+        a = _resized(a, reduced)
+        b = _resized(b, reduced)
         return cls(a, b, *flow.pair(a, b))
 
     @cached_property
@@ -85,7 +87,8 @@ class SourceFlow:
 
         Unlike :func:`e_warp`, this averages over channels, masks motion boundaries, and is 0 if nothing is visible.
         """
-        a, b = (_resized(images, self.flow.shape[2:]) for images in (a, b))
+        a = _resized(a, self.flow.shape[2:])
+        b = _resized(b, self.flow.shape[2:])
         error = _squared_error(a, b, self.flow.to(a)).mean(1, keepdim=True)
         mask = self.visible.to(a)
         return (error * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3)).clamp_min(1)
@@ -145,7 +148,8 @@ def range_of(images: Tensor, given: ValueRange | None = None) -> ValueRange:
 def normalised(images: Tensor, value_range: ValueRange, name: str) -> Tensor:
     """Convert images (B, 3, H, W) to float32 in [-1, 1]; ValueError for another shape, or values far off the range."""
     low, high = value_range
-    check_images(images := images.float(), name)
+    images = images.float()
+    check_images(images, name)
     try:
         check_range(images, low, high, name, slack=OVERSHOOT * (high - low))
     except ValueError as error:

@@ -71,7 +71,8 @@ class Appearance:
         mean = _means(grid)
         found = self._splat(position, target - own, known)
         # What moves fast is in other cells in most of the frames, so it is compared over a wider area.
-        wide_own, wide_around = (self.wide[0] @ values @ self.wide[1] for values in (grid, around))
+        wide_own = self.wide[0] @ grid @ self.wide[1]
+        wide_around = self.wide[0] @ around @ self.wide[1]
         stays = np.minimum(around[-1] / grid[-1] * (grid[-1].sum() / around[-1].sum()) / MIN_STAY, 1)
         change = stays * (_means(around) - mean) + (1 - stays) * (_means(wide_around) - _means(wide_own))
         change *= below((change**2).mean(0) / self._usual_steps(position), MAX_STEPS)
@@ -106,7 +107,10 @@ class Appearance:
 
     def _splat(self, position: int, image: np.ndarray, weight: np.ndarray) -> np.ndarray:
         """Return the blurred grid of an image (h, w, C) with weights (h, w). Every second pixel is enough for it."""
-        labels, cell, image, weight = (x[::2, ::2] for x in (self._labels(position), self.cell, image, weight))
+        labels = self._labels(position)[::2, ::2]
+        cell = self.cell[::2, ::2]
+        image = image[::2, ::2]
+        weight = weight[::2, ::2]
         index = (labels.astype(np.intp) * self.shape[1] * self.shape[2] + cell).ravel()
         planes = [*(plane * weight for plane in np.moveaxis(image, 2, 0)), weight]
         sums = np.array([np.bincount(index, plane.ravel(), np.prod(self.shape)) for plane in planes], np.float32)

@@ -21,7 +21,8 @@ def guided_filter(image: np.ndarray, guide: np.ndarray) -> np.ndarray:
     def mean(values: np.ndarray) -> np.ndarray:
         return fast_blur(cv2.resize(values, small[::-1]), SIGMA_PX / 4)
 
-    image, colours = (cv2.resize(x, (2 * small[1], 2 * small[0])) for x in (image, guide[..., :3]))
+    image = cv2.resize(image, (2 * small[1], 2 * small[0]))
+    colours = cv2.resize(guide[..., :3], (2 * small[1], 2 * small[0]))
     image_mean = mean(image)
     colour_mean = mean(colours)
     channels = list(zip(cv2.split(colours), cv2.split(colour_mean), strict=True))

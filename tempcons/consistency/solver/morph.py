@@ -38,7 +38,9 @@ def morph_references(scene: SceneFrames, position: int, references: Sequence[Ref
     flows = [link.flow for link in links]
     shares = [1.0]
     if len(references) == 2:  # warp both to an intermediate shape, or each shape would appear twice
-        now, first, last = (scene.shown(t) for t in (position, references[0].position, references[1].position))
+        now = scene.shown(position)
+        first = scene.shown(references[0].position)
+        last = scene.shown(references[1].position)
         progress = (now - first) / max(last - first, 1)
         apart = scene.wobble(position, *(warp(luma(r.image), f) for r, f in zip(references, flows, strict=True)))
         both = links[0].same_colour * links[1].same_colour

@@ -112,7 +112,8 @@ def _sliding(
     onward = x[:-1] * x[1:] + y[:-1] * y[1:]
     speed = (squares[:-1] + squares[1:]) / 2
     total = fast_blur(weights.mean(0), 2) + MIN_EDGE**2
-    onward, speed = (fast_blur((weights * values).mean(0), 2) / total for values in (onward, speed))
+    onward = fast_blur((weights * onward).mean(0), 2) / total
+    speed = fast_blur((weights * speed).mean(0), 2) / total
     least = MIN_SPEED_PX * np.maximum(resized(flicker, size_of(onward)), 1)
     excess = np.minimum(onward - least**2, onward - MIN_ONWARD * speed)
     return resized(excess, size_of(edges[0])) > 0

@@ -141,8 +141,10 @@ def _cross_fade(first: np.ndarray, second: np.ndarray, small_share: np.ndarray) 
     added = np.zeros(size, np.float32)
     for band in FINE_SIGMA_PX, sigma:  # the finer a band is, the more the two differ in it
         coarser = [fast_blur(image, band) for image in images]
-        detail, difference = (image - rest for image, rest in zip(images, coarser, strict=True))
-        kept, lost = (resized(image * image, small_size) for image in (detail, difference))
+        detail = images[0] - coarser[0]
+        difference = images[1] - coarser[1]
+        kept = resized(detail * detail, small_size)
+        lost = resized(difference * difference, small_size)
         kept = fast_blur(kept, CONTRAST_SIGMA_PX)
         lost = fast_blur(small_share * (1 - small_share) * lost, CONTRAST_SIGMA_PX)
         added += detail * resized(np.sqrt(1 + np.minimum(lost / (kept + 0.01), 1)) - 1, size)

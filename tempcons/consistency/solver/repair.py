@@ -52,6 +52,7 @@ def _shows_source(scene: SceneFrames, position: int) -> np.ndarray:
     edit = scene.edit(position)
     source = scene.guide(position)
     square = np.ones((3, 3))
-    in_edit, in_source = (cv2.morphologyEx(luma(image), cv2.MORPH_GRADIENT, square) + 1 for image in (edit, source))
+    in_edit = cv2.morphologyEx(luma(edit), cv2.MORPH_GRADIENT, square) + 1
+    in_source = cv2.morphologyEx(luma(source), cv2.MORPH_GRADIENT, square) + 1
     contrast = cv2.erode(1 - below((in_edit / in_source) ** 2, FLAT_RATIO), square)
     return np.maximum(contrast, below(energy(edit[..., :3] - source), NEW_OBJECT))

@@ -255,7 +255,8 @@ def gain_between(image: np.ndarray, target: np.ndarray, weight: np.ndarray | Non
     Blocks whose colour changes far more than the others' don't count. They show an object, such as a caption's box.
     """
     sampled = 8 * BLOCKS[1], 8 * BLOCKS[0]  # OpenCV averages areas much faster if their sides are whole pixels
-    image, target = (resized(cv2.resize(picture, sampled), BLOCKS) for picture in (image, target))
+    image = resized(cv2.resize(image, sampled), BLOCKS)
+    target = resized(cv2.resize(target, sampled), BLOCKS)
     ratios = np.log((target[..., :3] + DARK).clip(1) / (image[..., :3] + DARK).clip(1))
     is_lit = luma(image) >= min(DARK, luma(image).max())  # no gain changes a black sky or a letterbox bar
     usual = below(((ratios - np.median(ratios[is_lit], 0)) ** 2).max(2), UNUSUAL_RATIO) + np.float32(1e-3)

@@ -83,7 +83,8 @@ def survey_scene(videos: Videos, scene: range) -> SceneSurvey:
     if is_map := all(_is_map(videos, scene[good[index]]) for index in evenly_spaced(len(good), 3)):
         scores[good[[0, -1]]] = np.inf  # a trend would stop at the first and the last reference frame
     references = choose_references(scores, good)
-    missed_at, broken_at = ((scene.start + np.flatnonzero(mask)).tolist() for mask in (missed, broken))
+    missed_at = (scene.start + np.flatnonzero(missed)).tolist()
+    broken_at = (scene.start + np.flatnonzero(broken)).tolist()
     changed |= not changed.any()  # the change may be too fine to show in the small frames
     return SceneSurvey(scene, missed_at, broken_at, held, [scene[index] for index in references], changed, is_map)
 
@@ -123,7 +124,8 @@ def _is_held(before: list[np.ndarray], after: list[np.ndarray]) -> bool:
     """Whether the edit stands still between two frames while its source moves, given the structures of both."""
     steps = []
     for first, second in zip(before, after, strict=True):
-        first, second = (image / (image.std() + 0.1) for image in (first, second))
+        first = first / (first.std() + 0.1)
+        second = second / (second.std() + 0.1)
         steps.append(_in_blocks(fast_blur(second - first, 1)).max())
     return bool(steps[0] < HELD_RATIO * steps[1])
 

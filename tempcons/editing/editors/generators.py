@@ -154,7 +154,8 @@ def _deliver(learned: Path, folder: Path | None, is_final: bool) -> str:
     from tempcons.editing.styles.learn import PREVIEW_FILE, STYLE_FILE
 
     if folder is not None:
-        style, preview = (shutil.copy(learned / name, folder) for name in (STYLE_FILE, PREVIEW_FILE))
+        style = shutil.copy(learned / STYLE_FILE, folder)
+        preview = shutil.copy(learned / PREVIEW_FILE, folder)
         if is_final:
             log.info("style: see %s; for other clips, set edit=examples edit.file=%s", preview, style)
     return str(learned / STYLE_FILE)

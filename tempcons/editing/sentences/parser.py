@@ -191,7 +191,9 @@ def _with_strength(request: Request, strength: float) -> Request:
     if strength == request.strength:
         return request
     phrase = re.sub(r"^no | \d+ percent$", "", request.text)
-    text = f"{'no ' * (strength < 0)}{phrase}{f' {100 * abs(strength):.0f} percent' * (abs(strength) != 1)}"
+    text = f"no {phrase}" if strength < 0 else phrase
+    if abs(strength) != 1:
+        text += f" {100 * abs(strength):.0f} percent"
     return replace(request, strength=strength, filter=request.filter if strength >= 0 else "", text=text)
 
 
@@ -204,9 +206,10 @@ def _check_possible(prompt: Request) -> None:
             f"or train it with edit=nada_text {target}; ready styles: cartoon, sketch, princess, elf, zombie"
         )
         raise ConfigError("edit", f"{prompt.text!r} is a style, which a prompt can't make", remedy)
-    for word in (word for word in terms if word in known.IMPOSSIBLE):
-        finding = f"{prompt.text!r} can't be made: {known.IMPOSSIBLE[word]}"
-        raise ConfigError("edit", finding, f"a run with {target} tries it anyway")
+    for word in terms:
+        if word in known.IMPOSSIBLE:
+            finding = f"{prompt.text!r} can't be made: {known.IMPOSSIBLE[word]}"
+            raise ConfigError("edit", finding, f"a run with {target} tries it anyway")
 
 
 def _nearest(prompt: str) -> str:

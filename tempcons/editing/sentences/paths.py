@@ -16,4 +16,5 @@ def is_path(text: str) -> bool:
 
 def split_path(text: str) -> tuple[str, float]:
     """Return the path and the strength in ``PATH`` or ``PATH:STRENGTH``."""
-    return (match[1], float(match[2])) if (match := STRENGTH.fullmatch(text)) else (text, 1.0)
+    match = STRENGTH.fullmatch(text)
+    return (match[1], float(match[2])) if match else (text, 1.0)

@@ -60,7 +60,8 @@ def _is_slip(word: str, meant: str) -> bool:
         return True
     if word[0] != meant[0] or abs(len(word) - len(meant)) > len(meant) // 4:
         return False
-    pattern, meant_pattern = (re.sub("[aeiouy]", "a", text) for text in (word, meant))
+    pattern = re.sub("[aeiouy]", "a", word)
+    meant_pattern = re.sub("[aeiouy]", "a", meant)
     has_same_consonants = len(word) > 4 and pattern == meant_pattern
     cutoff = 0.75 if len(meant) > 7 and word[:4] == meant[:4] else 0.85  # long words are rarely confused
     return sorted(word) == sorted(meant) or has_same_consonants or bool(get_close_matches(word, [meant], 1, cutoff))

@@ -35,7 +35,8 @@ def _by_word(section: str) -> dict[str, str]:
 
 ENTRIES = {phrase: VocabularyEntry(phrase, **fields) for phrase, fields in TABLE["entries"].items()}
 IMPOSSIBLE, ROLES, NEAREST = map(_by_word, ("impossible", "roles", "nearest"))
-DEGREES, SIZES = ({word: float(factor) for word, factor in _by_word(name).items()} for name in ("degrees", "sizes"))
+DEGREES = {word: float(factor) for word, factor in _by_word("degrees").items()}
+SIZES = {word: float(factor) for word, factor in _by_word("sizes").items()}
 STYLES = frozenset(TABLE["styles"].split())
 PARTS = words("part")
 THINGS = words("thing")

@@ -113,7 +113,8 @@ def sharp_atlas(examples: Iterable[AlignedPortrait]) -> Atlas:
     # Next to the face, the side that is turned to the camera stands for both.
     is_far = (np.arange(CROP_PX) > ORIGIN[0]) == (load_template().pose_of(typical.points).view[0] > 0)
     far = blur((1 - face) * is_far, 3.0)
-    texture, skin = (cv2.blendLinear(image[:, ::-1], image, far, 1 - far) for image in (texture, skin))
+    texture = cv2.blendLinear(texture[:, ::-1], texture, far, 1 - far)
+    skin = cv2.blendLinear(skin[:, ::-1], skin, far, 1 - far)
     teeth = cv2.dilate(fill_polygon(mean.points[mesh.INNER_LIPS], GRID), disc(7))
     texture = fill_holes(texture, cv2.erode(skin * (1 - occluded), disc(3)) * (1 - teeth))
     return Atlas(mean.shape, texture, skin, mean.tones, occluded)

@@ -82,5 +82,6 @@ def sharpness(portrait: AlignedPortrait) -> float:
     openings = np.any([fill_polygon(portrait.points[contour], GRID) > 0.5 for contour in mesh.OPENINGS], axis=0)
     features = grown(openings, FEATURE_PX + 4)
     brightness = luma(portrait.image)
-    fine, coarse = ((blur(brightness, sigma) - blur(brightness, 2 * sigma))[features].std() for sigma in (1.5, 4.0))
+    fine = (blur(brightness, 1.5) - blur(brightness, 3.0))[features].std()
+    coarse = (blur(brightness, 4.0) - blur(brightness, 8.0))[features].std()
     return float(fine / (coarse + 1e-6))

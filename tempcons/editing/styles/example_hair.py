@@ -63,7 +63,6 @@ def _above(brow: np.ndarray) -> np.ndarray:
 def _has_colour_of(pixels: np.ndarray, first: np.ndarray, second: np.ndarray) -> np.ndarray:
     """Return where the colour of an image (H, W, 3) uint8 is more frequent in the first bool mask than the second."""
     bins = (pixels // (256 // COLOUR_BINS)) @ COLOUR_BINS ** np.arange(3)
-    in_first, in_second = (
-        np.bincount(bins[mask], minlength=COLOUR_BINS**3) / max(mask.sum(), 1) for mask in (first, second)
-    )
+    in_first = np.bincount(bins[first], minlength=COLOUR_BINS**3) / max(first.sum(), 1)
+    in_second = np.bincount(bins[second], minlength=COLOUR_BINS**3) / max(second.sum(), 1)
     return blur((in_first > in_second)[bins].astype(np.float32), 1.0) > 0.3

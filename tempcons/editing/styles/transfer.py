@@ -100,7 +100,8 @@ def restyle_mesh(person: AlignedPortrait, style: Atlas, photo: Atlas) -> np.ndar
 
 def skin_cast(style: Atlas, photo: Atlas) -> np.ndarray:
     """Return the part (3,) of the examples' skin colour that no real skin has, such as blue, at equal brightness."""
-    examples, photos = (atlas.tones - (atlas.tones @ LUMA)[:, None] for atlas in (style, photo))
+    examples = style.tones - (style.tones @ LUMA)[:, None]
+    photos = photo.tones - (photo.tones @ LUMA)[:, None]
     difference = examples.mean(0) - photos.mean(0)
     distance = np.sqrt(difference @ np.linalg.solve(np.cov(photos.T, bias=True) + 1e-5 * np.eye(3), difference))
     return (difference * (1 - NATURAL_DEVIATIONS / max(distance, NATURAL_DEVIATIONS))).astype(np.float32)

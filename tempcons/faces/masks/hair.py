@@ -142,7 +142,8 @@ def hair_posterior(
 
 def _reconstruct(seeds: np.ndarray, mask: np.ndarray) -> np.ndarray:
     """Keep the parts of a mask (h, w) in [0, 1] that a short path joins to the seeds, by geodesic dilation."""
-    seeds, mask = (cv2.convertScaleAbs(image, alpha=255) for image in (seeds, mask))
+    seeds = cv2.convertScaleAbs(seeds, alpha=255)
+    mask = cv2.convertScaleAbs(mask, alpha=255)
     square = np.ones((3, 3), np.uint8)
     for _ in range(REACH):
         if np.array_equal(seeds, seeds := np.minimum(cv2.dilate(seeds, square), mask)):

@@ -82,7 +82,8 @@ def hand_mask(points: np.ndarray, size: int, finger_px: float) -> np.ndarray:
 
 def finger_width(points: np.ndarray) -> float:
     """Estimate a finger's width in px from landmarks (21, 2), by the palm's less foreshortened dimension."""
-    length, width = (np.linalg.norm(points[a] - points[b]) for a, b in ((WRIST, MIDDLE_KNUCKLE), (PALM[3], PALM[-1])))
+    length = np.linalg.norm(points[WRIST] - points[MIDDLE_KNUCKLE])
+    width = np.linalg.norm(points[PALM[3]] - points[PALM[-1]])
     return float(max(0.2 * length, 0.3 * width))
 
 

@@ -46,7 +46,8 @@ class MaskTracker:
     def __call__(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         self.now = Snapshot(self.now.frame + 1, log_colours(crop))
         if self._hands.hands or self.is_occluded or self.is_stale(self._last_parse, MAX_REUSE_FRAMES, REPARSE_MOTION):
-            self._last_parse, self._parsed = self.now, self.parse(detection, quad, crop)
+            self._parsed = self.parse(detection, quad, crop)
+            self._last_parse = self.now
             face = (self._parsed[0][::2, ::2, 0] > 0.5).view(np.uint8)
             self._band = cv2.dilate(face, np.ones((11, 11), np.uint8)) > cv2.erode(face, DISC)
         return self._parsed

@@ -60,7 +60,8 @@ class OpenParser(MaskTracker):
         moving, hidden = hand | comparison.entered, hand | comparison.entered | comparison.non_skin
         self.is_occluded = bool(moving.any())
         self._skin.update(comparison, points, face & (1 - (halo | hidden)))
-        occluder, hidden = (blur(mask.astype(np.float32), FEATHER_PX) for mask in (moving, hidden))
+        occluder = blur(moving.astype(np.float32), FEATHER_PX)
+        hidden = blur(hidden.astype(np.float32), FEATHER_PX)
         visible *= 1 - hidden
         return np.dstack([visible, 1 - visible - occluder, occluder, 0 * visible]), self._person
 

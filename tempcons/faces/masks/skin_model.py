@@ -93,7 +93,9 @@ BEARD_LINE = 0.1
 # Lower: few pixels give the skin's colour. Higher: sideburns and hair tint it.
 PLAIN_HALF_WIDTH = 0.75
 # Structuring elements. The border is wide, because the model learns nothing next to the outline.
-SQUARE, BORDER_KERNEL, GROWTH_KERNEL = (np.ones((side, side), np.uint8) for side in (3, 9, 21))
+SQUARE = np.ones((3, 3), np.uint8)
+BORDER_KERNEL = np.ones((9, 9), np.uint8)
+GROWTH_KERNEL = np.ones((21, 21), np.uint8)
 DISC = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (5, 5))
 
 
@@ -139,7 +141,8 @@ class SkinModel:
             face: mask of the face, without the occluders that are already known.
         """
         uv = raster.interpolate(_chart().points)
-        state, parts = (sample(image, uv, padding="zeros") for image in (self._state, _chart().regions))
+        state = sample(self._state, uv, padding="zeros")
+        parts = sample(_chart().regions, uv, padding="zeros")
         regions = Regions(*(part > 0.5 for part in cv2.split(parts)))
         confidence = cv2.extractChannel(state, 3)
         was_visible = face > self._non_skin | self._entered
@@ -198,7 +201,8 @@ class SkinModel:
         points = append_rings(points)
         weight = cv2.erode(visible * np.where(comparison.change > 1, CHANGED_RATE_FACTOR, 1).astype(np.float32), SQUARE)
         positions = chart.interpolate(points[:, :2], outside=-1)
-        colours, weight = (sample(image, positions, padding="zeros") for image in (comparison.colours, weight))
+        colours = sample(comparison.colours, positions, padding="zeros")
+        weight = sample(weight, positions, padding="zeros")
         weight *= chart.per_triangle(signed_areas(points, chart.triangles) > 0)
         rate = weight * (1 - (1 - RATE) * self._state[..., 3])
         self._state += cv2.merge([rate] * 4) * (cv2.cvtColor(colours, cv2.COLOR_RGB2RGBA) - self._state)
@@ -229,7 +233,8 @@ def _is_unlike_skin(colours: np.ndarray, grey: np.ndarray, regions: Regions) -> 
 
 def _lighting_change(change: np.ndarray, weights: np.ndarray) -> np.ndarray:
     """Return the smooth part of a change (S, S, 3), estimated where the change is too small for an occluder."""
-    small, weights = (shrunk(image, 0.25) for image in (change, weights))
+    small = shrunk(change, 0.25)
+    weights = shrunk(weights, 0.25)
     weights *= np.exp(-((small / (2 * np.array([BRIGHT_TOLERANCE, HUE_TOLERANCE, HUE_TOLERANCE]))) ** 2).sum(2))
     small = blur(np.dstack([small * weights[..., None], weights]), LIGHT_PX / 4)
     return cv2.resize(small[..., :3] / (small[..., 3:] + MIN_LIGHT_SUPPORT), change.shape[1::-1])
@@ -250,7 +255,8 @@ def _colour_distance(colours: np.ndarray, expected: np.ndarray) -> np.ndarray:
 
 
 def _gradient(colours: np.ndarray) -> np.ndarray:
-    x, y = (cv2.Sobel(colours, cv2.CV_32F, *order, scale=1 / 8) for order in ((1, 0), (0, 1)))
+    x = cv2.Sobel(colours, cv2.CV_32F, 1, 0, scale=1 / 8)
+    y = cv2.Sobel(colours, cv2.CV_32F, 0, 1, scale=1 / 8)
     return np.sqrt(cv2.transform(x * x + y * y, np.ones((1, 3))))
 
 

@@ -50,7 +50,8 @@ class Deformation:
             self.amount = np.inf
             return
         warped = cv2.warpPerspective(crop, homography, (FACE_PX, FACE_PX), flags=cv2.INTER_CUBIC | cv2.WARP_INVERSE_MAP)
-        first, now = ((image - image.mean()) / (image.std() + 1) for image in (self._template, warped))
+        first = (self._template - self._template.mean()) / (self._template.std() + 1)
+        now = (warped - warped.mean()) / (warped.std() + 1)
         self.amount = max(self.amount, float(np.percentile(np.abs(now - first), PERCENTILE)))
         self._to_frame = self._to_frame @ homography @ [[1, 0, -MARGIN_PX], [0, 1, -MARGIN_PX], [0, 0, 1]]
 

@@ -112,7 +112,8 @@ class Tracker:
         for track in self._tracks:
             track.follow(frame, partial(self._untracked_faces, frame, track))
         pairs = [(a, b) for a, b in combinations(self._tracks, 2) if is_near(a.last, b.face, max_distance=0.8)]
-        self._end([hidden for pair in pairs if (hidden := self._hidden(*pair))])
+        hidden_tracks = [self._hidden(*pair) for pair in pairs]
+        self._end([track for track in hidden_tracks if track])
         self._end([track for track in self._tracks if track.missed >= np.clip(self.lag, 1, LAG)])
         if self.finds_cuts and not pairs and any(track.has_changed_person for track in self._tracks):
             return True

@@ -191,7 +191,8 @@ def _monitoring_checkpoint(config: TrainerConfig) -> Component:
 
 
 def _is_checkpoint(callback: Component) -> bool:
-    return isinstance(target := callback.locate(), type) and issubclass(target, ModelCheckpoint)
+    target = callback.locate()
+    return isinstance(target, type) and issubclass(target, ModelCheckpoint)
 
 
 def _in_own_folder(callback: Component, phase: str) -> Component:

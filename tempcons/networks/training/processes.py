@@ -142,7 +142,8 @@ def _reduce_by_value(tensor: Tensor) -> tuple[Any, tuple]:
     if isinstance(tensor, nn.Parameter):
         return nn.Parameter, (tensor.data, tensor.requires_grad)
     copy = tensor.detach().to("meta" if tensor.is_meta else "cpu", copy=True)  # a view would bring its whole storage
-    torch.save(copy, file := io.BytesIO())
+    file = io.BytesIO()
+    torch.save(copy, file)
     return _load_tensor, (file.getvalue(),)
 
 

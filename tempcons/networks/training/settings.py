@@ -70,8 +70,9 @@ class TrainerConfig:
     @classmethod
     def from_settings(cls, trainer: dict[str, Any], callbacks: dict[str, Any]) -> TrainerConfig:
         """Build the settings ``trainer`` and ``callbacks``. A callback that is null is left out."""
-        for name in {"logger", "callbacks"} & trainer.keys():
-            raise ConfigError("config", f"no setting trainer.{name}", f"add one as +{name}.NAME._target_=CLASS")
+        for name in ("logger", "callbacks"):
+            if name in trainer:
+                raise ConfigError("config", f"no setting trainer.{name}", f"add one as +{name}.NAME._target_=CLASS")
         names = settings_of(cls).keys() - {"arguments"}
         own = {name: value for name, value in trainer.items() if name in names}
         own["arguments"] = {name: value for name, value in trainer.items() if name not in names}
@@ -106,7 +107,8 @@ class TrainerConfig:
     @property
     def monitored(self) -> dict[str, str]:
         """The key that each callback monitors, by the name of the callback."""
-        return {name: str(key) for name, callback in self.callbacks.items() if (key := callback.values.get("monitor"))}
+        keys = {name: callback.values.get("monitor") for name, callback in self.callbacks.items()}
+        return {name: str(key) for name, key in keys.items() if key}
 
     @property
     def used_precision(self) -> Precision:

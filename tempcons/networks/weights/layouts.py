@@ -91,7 +91,8 @@ def recognise(root: Any) -> Checkpoint:
         options = {}
         state = _find_generator(state) or state
     if "synthesis.b4.const" in state:
-        state, mean = from_nvidia(state), state.get("mapping.w_avg", mean)
+        mean = state.get("mapping.w_avg", mean)
+        state = from_nvidia(state)
     kind = _detect_kind(state)
     return Checkpoint(kind, state, state if kind == GENERATOR else {}, mean, options)
 
@@ -136,7 +137,8 @@ def with_prefix(state: State, prefix: str) -> State:
 
 def count_layers(state: State, name: str) -> int:
     """Count the layers whose names start with the pattern ``name`` followed by a number."""
-    return len({match[1] for key in state if (match := re.match(rf"{name}(\d+)\.", key))})
+    matches = (re.match(rf"{name}(\d+)\.", key) for key in state)
+    return len({match[1] for match in matches if match})
 
 
 def module_state(module: Placeholder) -> State:

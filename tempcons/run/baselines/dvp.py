@@ -41,7 +41,10 @@ class DeepVideoPrior(PartialCheckpointModule):
         settings = self.settings
         # Train at half resolution until the last fifth of the epochs.
         coarse = settings.coarse_to_fine and self.current_epoch < (settings.epochs + 1) * 4 // 5 - 1
-        original, edited = (images[..., ::2, ::2] if coarse else images for images in batch)
+        original, edited = batch
+        if coarse:
+            original = original[..., ::2, ::2]
+            edited = edited[..., ::2, ::2]
         output = self(original)
         loss = (output - edited).abs().mean() / 2  # on the scale [0, 1], as in the released code
         if settings.lambda_perceptual:

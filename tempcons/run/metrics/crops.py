@@ -8,8 +8,8 @@ from typing import Any
 from tempcons.base.frames import Frames, Positions, reduced_size
 from tempcons.base.warp import ABSOLUTE_THRESHOLD_PX2, RELATIVE_THRESHOLD
 from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.measuring import Measurements
 from tempcons.consistency.metrics.evaluate import LONG_STEP, SOURCE_FLOW_PX, Evaluator, VideoMetrics
+from tempcons.consistency.monitoring.measuring import Measurements
 from tempcons.networks.context import Context
 from tempcons.networks.family import Family
 

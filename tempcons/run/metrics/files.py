@@ -12,10 +12,10 @@ from scipy import stats
 
 from tempcons.base.cache import Cache, write_json
 from tempcons.base.frames import Frames
-from tempcons.consistency.measuring import omissions
 from tempcons.consistency.metrics.evaluate import RELATIVE, Evaluator, VideoMetrics, blank_frames, check_same_clip
 from tempcons.consistency.metrics.quality import Distance
 from tempcons.consistency.metrics.warp_error import FLOWS, MIN_SIDE
+from tempcons.consistency.monitoring.measuring import omissions
 from tempcons.errors import ConfigError, InputError, check_number, id_ranges
 from tempcons.networks.family import load_lpips
 from tempcons.networks.flow import FlowNetwork
@@ -70,10 +70,9 @@ def measure(
     """Measure one clip. Without a reference, the relative metrics and the distance are None."""
     with tempfile.TemporaryDirectory(prefix="tempcons-metrics-", ignore_cleanup_errors=True) as scratch:
         cache = Cache(Path(scratch))
-        frames, direct, source = (
-            _read_frames(paths[index], cache) if paths else None
-            for paths in (arguments.videos, arguments.reference, arguments.input)
-        )
+        frames = _read_frames(arguments.videos[index], cache) if arguments.videos else None
+        direct = _read_frames(arguments.reference[index], cache) if arguments.reference else None
+        source = _read_frames(arguments.input[index], cache) if arguments.input else None
         assert frames is not None
         name = arguments.videos[index]
         if direct is not None:

@@ -93,9 +93,8 @@ def face_box(quad: np.ndarray, size: tuple[int, int]) -> Box | None:
     side = FACE_FRACTION * float(np.linalg.norm(quad[1] - quad[0]))
     low = quad.mean(0) - side / 2
     high = quad.mean(0) + side / 2
-    (left, right), (top, bottom) = (
-        np.clip([low[axis], high[axis]], 0, size[1 - axis]).round().astype(int).tolist() for axis in (0, 1)
-    )
+    left, right = np.clip([low[0], high[0]], 0, size[1]).round().astype(int).tolist()
+    top, bottom = np.clip([low[1], high[1]], 0, size[0]).round().astype(int).tolist()
     return (slice(top, bottom), slice(left, right)) if min(right - left, bottom - top) >= side / 2 else None
 
 

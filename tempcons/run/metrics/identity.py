@@ -100,5 +100,6 @@ def similarities(faces: Tensor, scenes: Iterable[range]) -> tuple[float | None, 
         first, second = torch.triu_indices(len(scene), len(scene), offset=1)
         neighbours.append(cosines.diagonal(1))
         all_pairs.append(cosines[first, second])
-    tl, tg = (torch.cat(pairs) for pairs in (neighbours, all_pairs))
+    tl = torch.cat(neighbours)
+    tg = torch.cat(all_pairs)
     return (tl.mean().item(), tg.mean().item()) if len(tl) else (None, None)

@@ -70,7 +70,8 @@ def kept_motion(
 
     own, *shared = sum(in_threads(products, pairs), np.zeros(len(everything))).tolist()
     closed = closed_eyes(lid_gaps(geometry.points))
-    depth, *depths = (_blink_depth(frames, geometry, closed) for frames in everything)
+    depth = _blink_depth(source, geometry, closed)
+    depths = [_blink_depth(frames, geometry, closed) for frames in videos.values()]
     return {
         name: {"followed": safe_ratio(product, own), "blinks": safe_ratio(own_depth, depth)}
         for name, product, own_depth in zip(videos, shared, depths, strict=True)

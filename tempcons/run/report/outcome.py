@@ -9,8 +9,8 @@ from typing import Any
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.machine import environment
 from tempcons.base.runtime.new_files import all_or_nothing
-from tempcons.consistency.method import Outcome
 from tempcons.consistency.result_file import StoredResult, write_results
+from tempcons.consistency.setup.method import Outcome
 from tempcons.consistency.stage_names import SOURCE
 from tempcons.networks.module_generator import ModuleGenerator, unwrapped
 from tempcons.networks.training.run_log import write_curves

@@ -17,8 +17,8 @@ from tempcons.base.cache import write_json
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.machine import environment
 from tempcons.consistency.edited_video import Rendering
-from tempcons.consistency.mask_images import PairMasks, load_masks
 from tempcons.consistency.metrics.evaluate import VideoMetrics, by_logged_key, logged_metrics, with_reduction
+from tempcons.consistency.monitoring.mask_images import PairMasks, load_masks
 from tempcons.consistency.settings import USED
 from tempcons.consistency.stage_names import MOVED, SOURCE
 from tempcons.faces.edited_crops import EditedCrops

@@ -8,9 +8,9 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.base.frames import Frames
+from tempcons.consistency.additions.step_size import step_metrics
 from tempcons.consistency.settings import USED
 from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
-from tempcons.consistency.step_size import step_metrics
 from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.inversion.methods import inversion_name
 from tempcons.faces.edited_crops import EditedCrops

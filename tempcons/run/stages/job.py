@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from tempcons.base.cache import Cache
-from tempcons.consistency.checks import check_trainable
+from tempcons.consistency.setup.checks import check_trainable
 from tempcons.editing.prompts import log_prompts
 from tempcons.networks.context import Context
 from tempcons.networks.device import explain_memory

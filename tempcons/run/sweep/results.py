@@ -126,7 +126,7 @@ def count_states(jobs: pd.DataFrame) -> str:
 def describe_skipped(jobs: pd.DataFrame) -> list[str]:
     """Return a line for each reason why jobs were skipped."""
     reasons = jobs[jobs.state == "skipped"].error.value_counts(sort=False)
-    return [f"left out {count} job{'s' * (count > 1)}: {reason}" for reason, count in reasons.items()]
+    return [f"left out {count} {'job' if count == 1 else 'jobs'}: {reason}" for reason, count in reasons.items()]
 
 
 def describe_job(job: pd.Series) -> str:

@@ -105,11 +105,10 @@ def select_objectives(logged: Mapping[str, float], names: Sequence[str], is_firs
     Raises:
         ConfigError: the first trial lacks one, so the others would most likely run in vain.
     """
-    for name in (name for name in names if name not in logged):
-        finding = f"sweep.objectives: this trial logged no {name!r}"
-        remedy = near_names(name, logged)
+    if missing := [name for name in names if name not in logged]:
+        finding = f"sweep.objectives: this trial logged no {missing[0]!r}"
         if is_first:
-            raise ConfigError("sweep", finding, remedy)
+            raise ConfigError("sweep", finding, near_names(missing[0], logged))
         log.warning("%s, so it is left out", finding)
         return None
     values = tuple(logged[name] for name in names)

@@ -95,7 +95,8 @@ def to_text(table: pd.DataFrame, kind: str, command: str) -> str:
         return f"# {command}\n{table.to_csv(index=False)}"
     hidden = [name for name in table if name in METRIC_COLUMNS or table[name].isna().all()]
     start = table.columns.get_loc(METRIC_COLUMNS[0])
-    before, after = (names.difference(hidden, sort=False) for names in (table.columns[:start], table.columns[start:]))
+    before = table.columns[:start].difference(hidden, sort=False)
+    after = table.columns[start:].difference(hidden, sort=False)
     cells = format_cells(table[[*before, *measured_columns(table), *after]])
     return to_markup([cells.rename(columns=heading_of)], kind, command)
 

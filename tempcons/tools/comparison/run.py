@@ -105,7 +105,8 @@ def match_videos(config: ClipConfig, paths: Mapping[str, str], cache: Cache) -> 
         if len(clip.frames) < FEWEST:
             raise InputError("compare", f"{clip.source.name} is a single picture", "give videos, or folders of frames")
     matches = {name: match_frames(clip, full_source) for name, clip in edits.items()}
-    notes = [f"{name}: {text}; corrected" for name, frames in matches.items() if (text := describe_match(frames))]
+    corrections = {name: describe_match(frames) for name, frames in matches.items()}
+    notes = [f"{name}: {text}; corrected" for name, text in corrections.items() if text]
     requested = config.frame_ids(full_source.timestamps_s)
     ids = [frame_id for frame_id in requested if all(frame_id in frames for frames in matches.values())]
     if len(ids) < FEWEST:

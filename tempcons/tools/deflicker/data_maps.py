@@ -122,7 +122,8 @@ def find_value_range(frames: Iterable[np.ndarray]) -> ValueRange | None:
 
 def shows_original(edit: np.ndarray, original: np.ndarray) -> bool:
     """Whether an edit's frame mostly has the colours of its original's, both from 0 to 255. Then it is no map."""
-    first, second = (resized(frame, THUMBNAIL)[..., :3].astype(np.float32) for frame in (edit, original))
+    first = resized(edit, THUMBNAIL)[..., :3].astype(np.float32)
+    second = resized(original, THUMBNAIL)[..., :3].astype(np.float32)
     return bool(np.median(np.abs(first - second).max(2)) < NOISE)
 
 

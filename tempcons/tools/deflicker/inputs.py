@@ -68,7 +68,8 @@ def open_clips(edited: str, original: str | None, selection: ClipConfig) -> tupl
     config = replace(selection, path=edited)
     if original is None:
         return _open_video(config), None
-    is_folder, has_folder_original = (find_source(ClipConfig(path)).is_dir() for path in (edited, original))
+    is_folder = find_source(ClipConfig(edited)).is_dir()
+    has_folder_original = find_source(ClipConfig(original)).is_dir()
     source = _open_video(ClipConfig(original, fps=config.fps if has_folder_original else None))
     is_equally_long = count_frames(config) == len(source.frames)
     if is_folder and is_equally_long:  # a folder has no times, so it takes the original's frame rate

@@ -104,7 +104,8 @@ class Brightness:
 
     def _means_along_flow(self, index: int) -> tuple[float, float]:
         """Return the mean brightness, in the previous frame and in this one, of what both of them show."""
-        before, after = (resized(self._picture(t), FLOW_SIZE).astype(np.float32) for t in (index - 1, index))
+        before = resized(self._picture(index - 1), FLOW_SIZE).astype(np.float32)
+        after = resized(self._picture(index), FLOW_SIZE).astype(np.float32)
         flow = estimate_flow(normalise_contrast(after), normalise_contrast(before))
         shared = inside(flow) + 1e-3
         return mean_colour(warp(before, flow), shared) @ LUMA, mean_colour(after, shared) @ LUMA

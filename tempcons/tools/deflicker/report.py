@@ -103,7 +103,8 @@ def measure(
     for metric, sample in pairs.items():
         errors: dict[str, list[float]] = {name: [] for name in samples}
         for first, second in sample:
-            a, b = (guide[t] if follows_original else normalise_contrast(guide[t]) for t in (first, second))
+            a = guide[first] if follows_original else normalise_contrast(guide[first])
+            b = guide[second] if follows_original else normalise_contrast(guide[second])
             with opencv_in_one_thread():
                 forward = estimate_flow(a, b)
                 backward = estimate_flow(b, a, scale=0.5)

@@ -45,7 +45,8 @@ def run(edited: str, original: str | None, folder: Path, settings: SteadySetting
         metrics = write_report(folder, result, {"edited": edited, "original": original, "strength": settings.strength})
     point_latest(folder, settings.root)
     print_table("full frames", {TITLES[name]: row for name, row in metrics.items()}, COLUMNS, TITLES["edited"])
-    before, after = (metrics[name]["e_guided_1"] for name in ("edited", "steady"))
+    before = metrics["edited"]["e_guided_1"]
+    after = metrics["steady"]["e_guided_1"]
     if before is not None and after is not None and after > TOLERANCE * before:
         log.warning("steady: the result is less steady than the edit; keep the edit, or try a lower strength")
     return video, {name: value for name, value in metrics["steady"].items() if value is not None}

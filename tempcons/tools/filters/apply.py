@@ -59,7 +59,8 @@ def apply_filter(
     trackers: list[Tracker] = []  # one tracker for each pass over the clip
 
     def track(frames: Iterator[Frame]) -> Iterator[tuple[int, Frame, list[TrackedHead]]]:
-        trackers.append(tracker := Tracker(settings.person, parser, clip.fps))
+        tracker = Tracker(settings.person, parser, clip.fps)
+        trackers.append(tracker)
         for index, (frame, heads) in enumerate(tracker(prefetch(frames))):
             has_face[index] = bool(heads)
             has_glasses[index] = adds_glasses and any(head.masks.shows_glasses for head, _ in heads)

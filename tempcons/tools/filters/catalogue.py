@@ -94,10 +94,13 @@ def find_filter(text: str) -> Filter:
         return load_filter(path / f"filter{SUFFIX}")
     if os.path.exists(path) or text.endswith(SUFFIX):
         return load_filter(path)
-    reading = parse_text(text, edits := Catalogue().names("edit"))
+    edits = Catalogue().names("edit")
+    reading = parse_text(text, edits)
     if " " not in text and (reading.corrected or not all(r.filter or r.edit in edits for r in reading.requests)):
         raise ConfigError("filter", f"no filter or file called {text!r}", near_names(name, filter_names()))
-    for request in (request for request in reading.requests if not request.filter):
+    for request in reading.requests:
+        if request.filter:
+            continue
         if request.edit in edits:
             raise _needs_run_error(text, request)
         remedy = f"{reading.notes[-1]}; only a run tries it: tempcons clip.path=CLIP {shlex.quote(f'edit={text}')}"
@@ -113,9 +116,10 @@ def filter_for_requests(requests: Sequence[Request]) -> Filter:
     Raises:
         ConfigError: a strength is out of range.
     """
-    for request in (request for request in requests if not 0 < request.strength <= MAX_STRENGTH):
-        finding = f"{request.filter} can't have the strength {request.strength:g}"
-        raise ConfigError("filter", finding, f"give one above 0 and up to {MAX_STRENGTH:g}")
+    for request in requests:
+        if not 0 < request.strength <= MAX_STRENGTH:
+            finding = f"{request.filter} can't have the strength {request.strength:g}"
+            raise ConfigError("filter", finding, f"give one above 0 and up to {MAX_STRENGTH:g}")
     filters = [find_filter(request.filter).scaled(request.strength) for request in requests]
     names = [request.filter if request.strength == 1 else request.text for request in requests]
     return replace(stack(filters), name="+".join(names))
@@ -124,7 +128,8 @@ def filter_for_requests(requests: Sequence[Request]) -> Filter:
 def _load_ready_made(name: str, colour: str | None) -> Filter:
     title = name if colour is None else f"{name}:{colour}"
     if colour is not None and name not in DYES:
-        layer = (plain := _load_ready_made(name, None)).layers[0]
+        plain = _load_ready_made(name, None)
+        layer = plain.layers[0]
         if isinstance(layer, FacialHair) and not re.fullmatch(r"[\d.]{1,5}", colour):
             return replace(plain, name=title, layers=(replace(layer, colour=parse_colour(colour, "hair")),))
         hint = "only lipstick, hair, facial hair and eyes take a colour; a strength is set as in strength=0.5"

@@ -36,7 +36,9 @@ VISIBILITY_POWER = 8  # exponent of the visibility in the keyframes' blending we
 
 def bake_paint(keyframes: Sequence[Keyframe]) -> Paint:
     """Merge the paint of all keyframes. Where they overlap, the keyframe with the best view dominates."""
-    textures, facing = (np.stack(part) for part in zip(*map(_unwrap, keyframes), strict=True))
+    unwrapped = list(map(_unwrap, keyframes))
+    textures = np.stack([texture for texture, _ in unwrapped])
+    facing = np.stack([weight for _, weight in unwrapped])
     presence = ramp(np.abs(textures).max(3), PAINT_RAMP)
     near = np.stack([blur(cv2.dilate(mask, disc(OVERLAP)), 1.5) for mask in presence])
     weights = (near + 1e-3) ** 2 * (facing + 0.3) ** VISIBILITY_POWER

@@ -60,7 +60,9 @@ def edge_field(image: np.ndarray, size: tuple[int, ...]) -> np.ndarray:
     small = blur(cv2.resize(image, size[::-1], interpolation=cv2.INTER_AREA).astype(np.float32), 0.7)
     x = cv2.Sobel(small, -1, 1, 0)
     y = cv2.Sobel(small, -1, 0, 1)
-    xx, yy, xy = (blur(gray(product), 1.0) for product in (x * x, y * y, x * y))
+    xx = blur(gray(x * x), 1.0)
+    yy = blur(gray(y * y), 1.0)
+    xy = blur(gray(x * y), 1.0)
     return cv2.merge([xx - yy, 2 * xy]) / (xx + yy + np.float32(0.1 * (xx + yy).mean() + 1))[..., None]
 
 
@@ -96,7 +98,8 @@ def _refine(picture: np.ndarray, start: np.ndarray, edges: np.ndarray) -> tuple[
     criteria = cv2.TERM_CRITERIA_COUNT | cv2.TERM_CRITERIA_EPS, 25, 1e-4
     with suppress(cv2.error):  # unrelated images don't converge
         for sigma in 4.0, 1.0:
-            old, new = (blur(np.linalg.norm(field, axis=2), sigma) for field in (edges, placed))
+            old = blur(np.linalg.norm(edges, axis=2), sigma)
+            new = blur(np.linalg.norm(placed, axis=2), sigma)
             correction = cv2.findTransformECC(old, new, correction, cv2.MOTION_AFFINE, criteria, is_shown, 1)[1]  # type: ignore[assignment]
     attempts = [(start, similarity(placed, edges))]
     if np.abs(correction[:, :2] - np.eye(2)).max() < MAX_STRETCH:

@@ -52,10 +52,12 @@ def fit_colours(picture: np.ndarray, frame: np.ndarray, is_face: np.ndarray, val
     less changed one, so that neither make-up on the whole face nor a new background is mistaken for a colour change.
     """
     stride = max(1, is_face.size // SAMPLES) | 1
-    source, target = (blur(image, 2).reshape(-1, 3)[::stride] for image in (picture, frame))
+    source = blur(picture, 2).reshape(-1, 3)[::stride]
+    target = blur(frame, 2).reshape(-1, 3)[::stride]
     terms = _polynomial_terms(source).astype(np.float64)
     change = target - source
-    outside, face = ((mask & valid).ravel()[::stride] for mask in (~is_face, is_face))
+    outside = (~is_face & valid).ravel()[::stride]
+    face = (is_face & valid).ravel()[::stride]
     sizes = [np.percentile(np.abs(change[side]).max(1), 70) if side.any() else np.inf for side in (outside, face)]
     is_seed = face if sizes[0] > 2 * sizes[1] + 4 else outside
     # Balance the colours, or a plain background would outweigh the skin of neck and ears. Ignore clipped colours.
@@ -130,8 +132,10 @@ def _estimate_transmission(painted: np.ndarray, frame: np.ndarray, scale: float)
     light = blur(gray(frame), DETAIL_BLUR * scale) + 10
     change = channel_max(np.abs(painted - frame))
     prior = 1 - ramp(change / light, OPACITY_RAMP)
-    new, old = ((gray(image) - blur(gray(image), DETAIL_BLUR * scale)) / light for image in (painted, frame))
-    covariance, variance = (blur(old * detail, DETAIL_WINDOW * scale) for detail in (new, old))
+    new = (gray(painted) - blur(gray(painted), DETAIL_BLUR * scale)) / light
+    old = (gray(frame) - blur(gray(frame), DETAIL_BLUR * scale)) / light
+    covariance = blur(old * new, DETAIL_WINDOW * scale)
+    variance = blur(old * old, DETAIL_WINDOW * scale)
     # The regression is unreliable at the paint's own edges.
     prior_weight = PRIOR_CONTRAST**2 + (blur(new**2, DETAIL_WINDOW * scale) - variance).clip(0)
     is_painted = cv2.dilate((change > 1).astype(np.float32), disc(2 * round(DETAIL_WINDOW * scale) + 1))

@@ -168,7 +168,8 @@ def _paint_filters(keyframes: list[PaintedKeyframe], coverage: Coverage) -> tupl
     on_face = decode_layer(*encode_layer(bake_paint([baked.keyframe for baked in keyframes])))
     worn = tuple(sprite for baked in keyframes for sprite in baked.worn)
     whole = Portrait(tuple(sprite for baked in keyframes for sprite in baked.sprites), worn, coverage=coverage)
-    portable, for_clip = (_filter(*[layer] * bool(layer.sprites), on_face) for layer in (Portrait(worn, worn), whole))
+    portable = _filter(Portrait(worn, worn), on_face) if worn else _filter(on_face)
+    for_clip = _filter(whole, on_face) if whole.sprites else _filter(on_face)
     return portable, for_clip
 
 

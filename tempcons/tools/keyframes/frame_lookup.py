@@ -47,7 +47,8 @@ def not_a_frame(footage: Footage, picture: Picture, position: int | None) -> Inp
     """Return the error for a picture that doesn't show the frame at a position, or any frame."""
     mismatch = "not a frame" if position is None else f"not frame {footage.clip.frame_ids[position]}"
     remedy = "paint on what tempcons frame writes, and keep the whole head in the picture"
-    remedy += "; for a much restyled frame, set frame=ID" * (position is None)
+    if position is None:
+        remedy += "; for a much restyled frame, set frame=ID"
     return InputError("paint", f"{picture.path} is {mismatch} of {footage.clip.source}", remedy)
 
 

@@ -71,7 +71,9 @@ def kept_detail(
 
     greys = (small(gray(image)) for image in (picture, frame))
     new, old = (blur(image, size * DETAIL_PX[0]) - blur(image, size * DETAIL_PX[1]) for image in greys)
-    covariance, new_variance, old_variance = (blur(image, size * PATCH_PX) for image in (new * old, new**2, old**2))
+    covariance = blur(new * old, size * PATCH_PX)
+    new_variance = blur(new**2, size * PATCH_PX)
+    old_variance = blur(old**2, size * PATCH_PX)
     # Translucent make-up lowers the contrast of the detail, but not its correlation.
     correlation = (covariance + NOISE) / np.sqrt((new_variance + NOISE) * (old_variance + NOISE))
     weights = (np.sqrt(old_variance) * small(mask) for mask in masks)

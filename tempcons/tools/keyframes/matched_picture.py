@@ -95,7 +95,9 @@ class MatchedPicture:
         if not painted:
             finding = f"{path} has no paint on the person in frame {self.frame_id}"
             remedy = "edit the face, hair or clothes; restyled=true takes the whole picture, with a new background"
-            raise InputError("paint", finding + f" (only {first_few(locations)})" * bool(locations), remedy)
+            if locations:
+                finding += f" (only {first_few(locations)})"
+            raise InputError("paint", finding, remedy)
         log.info("paint: %s is frame %d", path.name, self.frame_id)
         if locations:
             log.warning("paint: these edits of %s are left out: %s", path.name, first_few(locations))

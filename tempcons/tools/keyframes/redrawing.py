@@ -59,7 +59,8 @@ def undo_redrawing(picture: np.ndarray, frame: np.ndarray, points: np.ndarray, s
 def mesh_motion(picture: np.ndarray, frame: np.ndarray, points: np.ndarray) -> np.ndarray:
     """Fit the mesh in both images, starting from ``points``, and return its offsets (468, 3) from frame to picture."""
     window = mesh.face_window(points)
-    old, new = (mesh.load_face_mesh()(image.astype(np.uint8), window)[0] for image in (frame, picture))
+    old = mesh.load_face_mesh()(frame.astype(np.uint8), window)[0]
+    new = mesh.load_face_mesh()(picture.astype(np.uint8), window)[0]
     return new - old
 
 

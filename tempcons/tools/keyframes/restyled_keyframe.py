@@ -92,8 +92,11 @@ def _kept_detail(picture: np.ndarray, frame: np.ndarray, is_shown: np.ndarray) -
     Returns:
         (H, W) each: a smooth slope, which is 0 where the picture is redrawn; the weight of single edges that are kept.
     """
-    new, old = (blur(gray(image), 0.7) - blur(gray(image), DETAIL_PX) for image in (picture, frame))
-    covariance, new_variance, variance = (blur(product, WINDOW_PX) + 1e-3 for product in (new * old, new**2, old**2))
+    new = blur(gray(picture), 0.7) - blur(gray(picture), DETAIL_PX)
+    old = blur(gray(frame), 0.7) - blur(gray(frame), DETAIL_PX)
+    covariance = blur(new * old, WINDOW_PX) + 0.001
+    new_variance = blur(new**2, WINDOW_PX) + 0.001
+    variance = blur(old**2, WINDOW_PX) + 0.001
     values = np.dstack([(covariance / variance).clip(-3, 3), np.abs(covariance) / np.sqrt(variance * new_variance)])
     evidence = (is_shown * variance + 1e-3) / (variance + 4)
     overall = np.tensordot(evidence, values, 2) / evidence.sum()

@@ -54,12 +54,13 @@ class Change:
     @property
     def has_other_face(self) -> bool:
         """Whether a face is unlike the frame's, though the rest is still the photograph. A style redraws both alike."""
-        return any(
-            (around := self._kept_around(head, size)) >= least and around - self._kept_face(head, size) > MAX_FACE_LOSS
-            for head in self.heads
-            if not self._is_own_face(head)
-            for size, least in KEPT.items()
-        )
+        other_faces = (head for head in self.heads if not self._is_own_face(head))
+        for head in other_faces:
+            for size, least in KEPT.items():
+                around = self._kept_around(head, size)
+                if around >= least and around - self._kept_face(head, size) > MAX_FACE_LOSS:
+                    return True
+        return False
 
     def touches(self, head: Head) -> bool:
         """Return whether anything near a head or below it is changed."""

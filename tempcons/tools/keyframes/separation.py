@@ -212,7 +212,8 @@ class Separation:
             areas = inside, self.grown(inside, GAP) & ~inside
             is_covered = inside.any() and all((self.change[area] > STRONG).mean() > COVERED_FRACTION for area in areas)
             if is_covered:  # a feature that is only redrawn keeps its contrast
-                new, old = (gray(image[inside]).std() for image in (self.picture, self.frame))
+                new = gray(self.picture[inside]).std()
+                old = gray(self.frame[inside]).std()
                 is_covered = new < (COVERED_LIP_CONTRAST if contour is mesh.OUTER_LIPS else COVERED_EYE_CONTRAST) * old
             flags.append(is_covered)
         return np.array(flags, bool)
@@ -226,7 +227,8 @@ class Separation:
             off_skin |= fill_polygon(self.points[(mesh.OUTER_LIPS, *mesh.OPENINGS[1:])[index]], off_skin.shape) > 0
         count, labels = cv2.connectedComponents(self.grown(self._closed(changed), MIN_WIDTH).view(np.uint8))
         strong = changed & (self.change > STRONG)
-        areas, overhangs = (np.bincount(labels[mask], minlength=count) for mask in (strong, strong & off_skin))
+        areas = np.bincount(labels[strong], minlength=count)
+        overhangs = np.bincount(labels[strong & off_skin], minlength=count)
         least = np.maximum(MAX_OVERHANG * areas, (MIN_WIDTH * self.scale) ** 2)
         is_stray = self.is_redrawn & (areas < min(MIN_PART * areas.max(), (MIN_PART_SIDE * self.scale) ** 2))
         regions = [labels == label for label in np.flatnonzero((overhangs > least) & ~is_stray)]
@@ -249,12 +251,15 @@ class Separation:
         size = self.skin.shape
         # The lower lip is compared, because a moustache may hang over the upper one.
         lower = fill_polygon(self.points[[*mesh.OUTER_LIPS[10:], *mesh.INNER_LIPS[:9:-1]]], size)
-        new, old = (np.tensordot(lower, image, 2) / (lower.sum() + 1) + STRONG for image in (self.picture, self.frame))
-        is_same = np.ptp(ratio := np.log(new / old)) < LIP_HUE and abs(ratio.mean()) < LIP_BRIGHTNESS
+        new = np.tensordot(lower, self.picture, 2) / (lower.sum() + 1) + STRONG
+        old = np.tensordot(lower, self.frame, 2) / (lower.sum() + 1) + STRONG
+        ratio = np.log(new / old)
+        is_same = np.ptp(ratio) < LIP_HUE and abs(ratio.mean()) < LIP_BRIGHTNESS
         if not (self.is_redrawn and is_same) or self.covered[0]:
             return np.zeros((*size, 2), np.float32)
         weight = ramp(blur(fill_polygon(self.points[mesh.OUTER_LIPS], size), LIP_FEATHER * self.scale), LIP_RAMP)
-        new, old = (blur(gray(image), LIP_SHADOW_BLUR * self.scale) + 1 for image in (self.picture, self.frame))
+        new = blur(gray(self.picture), LIP_SHADOW_BLUR * self.scale) + 1
+        old = blur(gray(self.frame), LIP_SHADOW_BLUR * self.scale) + 1
         return np.dstack([weight, weight * (1 - new / old).clip(0)])
 
     @cached_property

@@ -172,7 +172,9 @@ def _opacity(parts: Separation) -> np.ndarray:
     sigma = max(WINDOW * parts.scale, MIN_WINDOW_PX)
     images = gray(parts.picture), gray(parts.frame)
     new, old = (blur(image, COMPARISON_BLUR_PX) - blur(image, sigma) for image in images)
-    covariance, new_variance, old_variance = (blur(product, sigma) for product in (new * old, new**2, old**2))
+    covariance = blur(new * old, sigma)
+    new_variance = blur(new**2, sigma)
+    old_variance = blur(old**2, sigma)
     correlation = covariance / np.sqrt((new_variance + NOISE_VARIANCE) * (old_variance + NOISE_VARIANCE))
     shows = ramp(blur(correlation, sigma), TINT_RAMP) * (covariance / (old_variance + 1e-3)).clip(0, 1)
     # A wide edit hides all that is under it, also where it has the same colour by chance. A thin one has no margin.
@@ -272,7 +274,8 @@ def _clean_plate(parts: Separation, other_frames: Iterable[np.ndarray]) -> Plate
     for other in other_frames:
         other = cv2.resize(other, known.shape[::-1], interpolation=cv2.INTER_AREA)
         person = segment_person(other, parts.points[mesh.NOSE_BRIDGE, :2], parts.scale)
-        other, matrix = cv2.cvtColor(other, cv2.COLOR_RGB2RGBA), plate.locate(RgbBuffer(other))
+        matrix = plate.locate(RgbBuffer(other))
+        other = cv2.cvtColor(other, cv2.COLOR_RGB2RGBA)
         other[..., 3] *= ~parts.grown(person > CLEAN_BACKGROUND, 2 * EDGE)
         other = cv2.warpAffine(other, matrix, known.shape[::-1])
         shows = other[..., 3] == 255

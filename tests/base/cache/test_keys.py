@@ -46,7 +46,8 @@ def test_a_network_is_known_by_its_weights_and_settings():
 
 def test_stored_frames_are_known_by_their_pixels_and_not_by_their_file(tmp_path):
     pixels = np.random.default_rng(0).integers(0, 256, (4, 8, 8, 3), np.uint8)
-    first, second = (store_frames(tmp_path / name, (4, 8, 8), [pixels]) for name in ("a.npy", "b.npy"))
+    first = store_frames(tmp_path / "a.npy", (4, 8, 8), [pixels])
+    second = store_frames(tmp_path / "b.npy", (4, 8, 8), [pixels])
     assert key(first) == key(second)
     assert key(first.select([0, 1])) != key(first.select([0, 2]))
     assert key(store_frames(tmp_path / "c.npy", (4, 8, 8), [pixels[::-1]])) != key(first)

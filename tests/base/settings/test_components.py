@@ -13,7 +13,7 @@ from tiny import tiny_edited, tiny_recipe
 
 from tempcons.api import compose
 from tempcons.base.cache import make_key
-from tempcons.consistency.checks import check_components
+from tempcons.consistency.setup.checks import check_components
 from tempcons.editing.editors import Direction, Style
 from tempcons.editing.inversion.methods import PTI, Encoder, Joint, Projection
 from tempcons.editing.load import load_edit
@@ -101,7 +101,8 @@ def test_an_own_editor_works_alone_and_in_a_stack(lab):
     [average, smile] = compose(lab, "edit=[average:0.5,smile]").edit.parts
     assert (average.total_strength, average.editor.rows, smile.name) == (0.25, 2, "smile")
     codes = torch.ones(3, 8, 16)
-    edited, _ = load_edit(compose(lab, "edit=average").edit, family := small_family()).apply(codes, family.generator)
+    family = small_family()
+    edited, _ = load_edit(compose(lab, "edit=average").edit, family).apply(codes, family.generator)
     assert edited[0, :, 0].tolist() == [0.5] * 2 + [1] * 6
 
 
@@ -116,7 +117,8 @@ def test_an_own_editor_brings_its_domain_and_keeps_arguments_with_old_names(lab)
     assert (config.edit.name, config.edit.editor.refine, config.domain) == ("Plain", 3, "out")
     assert config.recipe.phase2.steps == compose("edit=nada_sketch").recipe.phase2.steps
     with pytest.raises(ConfigError, match=r"Plain gave no codes of shape \(3, 8, 16\)"):
-        load_edit(config.edit, family := small_family()).apply(torch.ones(3, 8, 16), family.generator)
+        family = small_family()
+        load_edit(config.edit, family).apply(torch.ones(3, 8, 16), family.generator)
 
 
 def test_an_own_inversion_is_cached_by_its_arguments_and_can_be_a_pivot(lab, tmp_path):

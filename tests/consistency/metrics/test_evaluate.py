@@ -54,7 +54,9 @@ def test_direct_edit_is_the_reference(measured):
 
 
 def test_noise_and_blur_are_detected(measured):
-    clean, direct, blurred = (measured[name].summary for name in ("clean", "direct", "blurred"))
+    clean = measured["clean"].summary
+    direct = measured["direct"].summary
+    blurred = measured["blurred"].summary
     for name in ("e_warp", "e_long"):
         assert clean[name] < 0.5 * direct[name], name
     assert clean["second_flow"][SECOND]["e_warp"] < 0.5 * direct["second_flow"][SECOND]["e_warp"]
@@ -73,7 +75,8 @@ def test_summary_is_the_mean_of_the_rows(measured):
 
 def test_noise_is_detected_along_the_flow_of_the_input(videos, evaluator):
     evaluator = replace(evaluator, source=videos["clean"])
-    clean, direct = (evaluator.measure(videos[name]).summary["e_warp_lai2018"] for name in ("clean", "direct"))
+    clean = evaluator.measure(videos["clean"]).summary["e_warp_lai2018"]
+    direct = evaluator.measure(videos["direct"]).summary["e_warp_lai2018"]
     assert 0 < clean < 0.5 * direct
 
 

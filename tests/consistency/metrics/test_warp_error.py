@@ -12,7 +12,8 @@ from tempcons.base.frames import Frames, to_images
 from tempcons.consistency.metrics.evaluate import Evaluator
 from tempcons.networks import raft
 
-SOURCE, VIDEO = (to_images(pan(flicker, frames=4)) for flicker in (0, 2))
+SOURCE = to_images(pan(0, frames=4))
+VIDEO = to_images(pan(2, frames=4))
 
 
 @pytest.mark.parametrize("flow", ["dis", "farneback", "raft"])
@@ -27,7 +28,8 @@ def test_each_flow_finds_the_known_errors_in_a_model_of_half_precision(flow):
 
 
 def test_it_agrees_with_the_table_of_a_run():
-    source, video = (Frames(pan(flicker, frames=4)) for flicker in (0, 2))
+    source = Frames(pan(0, frames=4))
+    video = Frames(pan(2, frames=4))
     table = Evaluator(video, [DISFlow()], None, 0, flow_size=48, source=source).measure(video).summary
     assert WarpError(size=48)(VIDEO).item() == pytest.approx(table["e_warp"])
     assert WarpError()(VIDEO, SOURCE).item() == pytest.approx(table["e_warp_lai2018"])
@@ -146,7 +148,8 @@ def test_it_plots_its_results():
 def test_e_warp_is_a_loss_as_the_manual_shows():
     video = VIDEO.clone().requires_grad_()
     flow, _ = DISFlow().pair(SOURCE[:-1], SOURCE[1:])
-    before = e_warp(video[:-1], video[1:], flow, mask := torch.ones_like(flow[:, :1])).mean()
+    mask = torch.ones_like(flow[:, :1])
+    before = e_warp(video[:-1], video[1:], flow, mask).mean()
     before.backward()
     stepped = video - 0.005 * video.grad.sign()
     assert e_warp(stepped[:-1], stepped[1:], flow, mask).mean() < 0.8 * before

@@ -81,9 +81,8 @@ def test_the_noise_of_a_long_clip_has_more_motion_components_and_resumes(tmp_pat
         for latents in (short, long)
     ]
     assert components == [[2, 2, 0], [4, 2, 0]]
-    before, after = (
-        reconstruction_psnr(latents.generator, latents.codes, aligned.frames, CPU) for latents in (short, long)
-    )
+    before = reconstruction_psnr(short.generator, short.codes, aligned.frames, CPU)
+    after = reconstruction_psnr(long.generator, long.codes, aligned.frames, CPU)
     assert after > before
 
 

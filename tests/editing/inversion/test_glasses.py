@@ -30,7 +30,8 @@ def render(family, codes, edit="eyeglasses", strength=0.0):
 
 @pytest.mark.parametrize(("edit", "attribute"), [("eyeglasses", "glasses"), ("beard", "beard")])
 def test_removable_attributes_are_detected(family, edit, attribute):
-    bare, edited = (render(family, family.mean_code[None], edit, strength) for strength in (0, 1.25))
+    bare = render(family, family.mean_code[None], edit, 0)
+    edited = render(family, family.mean_code[None], edit, 1.25)
     assert has_attribute(edited, attribute)
     assert not has_attribute(bare, attribute)
 

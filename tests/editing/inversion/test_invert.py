@@ -216,7 +216,8 @@ def test_resumed_codes_equal_uninterrupted_ones(tmp_path, monkeypatch, family, a
     with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
         stop_after(patch, lambda trainer, module: True)
         inverted(tmp_path / "stopped", family, aligned, "joint", codes=JOINT)
-    resumed, unbroken = (inverted(tmp_path / name, family, aligned, "joint", codes=JOINT) for name in ("stopped", "b"))
+    resumed = inverted(tmp_path / "stopped", family, aligned, "joint", codes=JOINT)
+    unbroken = inverted(tmp_path / "b", family, aligned, "joint", codes=JOINT)
     assert torch.equal(resumed.codes, unbroken.codes)
 
 

@@ -71,7 +71,8 @@ def test_a_window_from_given_features_is_that_of_the_whole_network(base):
     generator, code = base
     window = (slice(200, 264), slice(0, 96))
     (features,) = generator.features(code, BEFORE_HEAD)
-    whole, resumed = (generator.render_window(code, *window, 1024, start=start) for start in (None, features))
+    whole = generator.render_window(code, *window, 1024, start=None)
+    resumed = generator.render_window(code, *window, 1024, start=features)
     torch.testing.assert_close(resumed, whole, atol=1e-4, rtol=0)
 
 
@@ -86,7 +87,9 @@ def test_the_targets_detail_moves_to_where_the_image_has_its_edges():
 
 def test_a_grid_costs_more_than_noise_or_a_tint():
     grid = torch.tensor([[1.0, -1.0], [-1.0, 1.0]]).repeat(1, 3, 48, 48)
-    periodic, noise, flat = (grid_loss(error, 4, 12) for error in (grid, torch.randn_like(grid), torch.ones_like(grid)))
+    periodic = grid_loss(grid, 4, 12)
+    noise = grid_loss(torch.randn_like(grid), 4, 12)
+    flat = grid_loss(torch.ones_like(grid), 4, 12)
     assert periodic > 10 * noise > flat == 0
 
 

@@ -55,7 +55,8 @@ def test_every_second_person_is_rendered_as_the_clips_generator_does(base, clip,
     inverted = InvertedPeople(tmp_path, [frame])
     module = StyleTraining(generator, code, PortraitFolder(tmp_path), tiny_lpips(), steps=2, inverted=inverted)
     with torch.no_grad():
-        generated, from_clip = (module.generator.network.synthesis(module.select(number)[0]) for number in (0, 1))
+        generated = module.generator.network.synthesis(module.select(0)[0])
+        from_clip = module.generator.network.synthesis(module.select(1)[0])
         torch.testing.assert_close(from_clip, clip.latents.generator.synthesis(frame.code), atol=1e-4, rtol=0)
         assert (from_clip - generator.synthesis(frame.code)).abs().mean() > 0.01, "the noise matters"
         assert torch.equal(module.generator.network.synthesis(module.select(0)[0]), generated)

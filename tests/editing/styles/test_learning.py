@@ -104,7 +104,8 @@ def test_a_target_has_the_examples_marks_and_the_persons_tone_lips_and_blinks(ph
     atlases = sharp_atlas([clown(photos[0])]), mean_atlas(photos)
     person = replace(photos[1], pixels=(exposure * photos[1].pixels).astype(np.uint8))
     points = restyle_mesh(person, *atlases)
-    awake, blinking = (transfer_style(person, *atlases, is_blinking) for is_blinking in (False, True))
+    awake = transfer_style(person, *atlases, False)
+    blinking = transfer_style(person, *atlases, True)
     assert all(awake[y, x].argmax() == 2 for x, y, _ in points[CHEEKS].astype(int))
     assert skin_tone(awake, points).mean() == pytest.approx(skin_tone(person.image, person.points).mean(), rel=0.15)
     gaps = [mesh.opening(shape, mesh.INNER_LIPS) for shape in (points, person.points)]

@@ -66,7 +66,8 @@ def test_weights_that_were_read_are_saved_again_without_loss(tmp_path):
     kernel = torch.randn(128, 256, 1, 1) * torch.logspace(-6, 1, 128).view(-1, 1, 1, 1)
     save_style(first, {"kernel": kernel, BIAS: torch.randn(3)}, PENCIL, "mobile")
     save_style(second, read_style(first, "mobile").differences, PENCIL, "mobile", size=1024)
-    before, after = (read_style(path, "mobile") for path in (first, second))
+    before = read_style(first, "mobile")
+    after = read_style(second, "mobile")
     torch.testing.assert_close(after.differences, before.differences, rtol=0, atol=0)
     assert (before.size, after.size) == (256, 1024)
 
@@ -91,7 +92,8 @@ def test_a_file_of_format_1_is_for_256_px_and_fully_sharpened(tmp_path):
     ],
 )
 def test_a_file_is_rendered_at_the_size_that_it_was_trained_for(tmp_path, caplog, trained, device, chosen, used, warns):
-    save_style(path := tmp_path / "mine.safetensors", {BIAS: torch.ones(1)}, PENCIL, "mobile", size=trained)
+    path = tmp_path / "mine.safetensors"
+    save_style(path, {BIAS: torch.ones(1)}, PENCIL, "mobile", size=trained)
     config = parsed("edit=examples", f"edit.file={path}", f"family.size={chosen}")
     assert family_for_styles(config, torch.device(device)).size == used
     assert ("set family.size=256" in caplog.text) == warns

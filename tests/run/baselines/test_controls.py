@@ -64,7 +64,8 @@ def test_mean_reduces_noise():
 def test_scenes_are_processed_separately(tmp_path):
     one = tiny_edited()
     two = replace(one, scenes=(range(2), range(2, FRAMES)), folder=tmp_path / "two")
-    together, apart = (controls(edited, None, small_context(tmp_path)) for edited in (one, two))
+    together = controls(one, None, small_context(tmp_path))
+    apart = controls(two, None, small_context(tmp_path))
     for name in ("smoothed_codes", "flow_warped_mean"):
         assert len(apart[name]) == FRAMES
         assert not np.array_equal(apart[name].array[1], together[name].array[1])

@@ -96,7 +96,8 @@ def test_row_of_the_slices_is_dragged(opened):
 
 def test_wipe_shows_two_videos(opened):
     canvas = f"{ALIGNED} .stage canvas"
-    left, right = (PIXEL.format(canvas=canvas, x=x, y=40) for x in (10, 54))
+    left = PIXEL.format(canvas=canvas, x=10, y=40)
+    right = PIXEL.format(canvas=canvas, x=54, y=40)
     opened.wait_for(f"{left}[2] < 90 && {right}[2] > 90")
     start, end = (opened.point(f"{ALIGNED} .stage", across) for across in (0.5, 0.95))
     opened.drag(start, end)

@@ -108,7 +108,8 @@ def test_full_frames_are_cached_and_downscaled(tmp_path, monkeypatch):
     clip = SimpleNamespace(frames=source, frame_ids=np.arange(FRAMES), fps=8.0, key="clip")
     # The last two frames show no face.
     ids = np.arange(FRAMES - 2)
-    points, quads = (array[None].repeat(len(ids), 0) for array in (FACE - 5, quad))
+    points = (FACE - 5)[None].repeat(len(ids), 0)
+    quads = quad[None].repeat(len(ids), 0)
     geometry = geometry_of(Aligned(source.select(ids), ids, points, quads, np.ones(len(ids), bool), (), "a"))
     context = small_context(tmp_path, replace(small_family(), flow=DISFlow()))
 
@@ -135,7 +136,8 @@ def test_slices_hold_every_row(tmp_path):
 
 
 def test_masks_have_a_column_each():
-    with_difference, without = (draw_masks({1: pair_masks(d), 2: pair_masks(d)}) for d in (True, False))
+    with_difference = draw_masks({1: pair_masks(True), 2: pair_masks(True)})
+    without = draw_masks({1: pair_masks(False), 2: pair_masks(False)})
     assert with_difference.shape == (2 * 20 + 4, 5 * 20 + 4, 3)
     assert without.shape == (
         2 * 20 + 4,

@@ -26,7 +26,8 @@ def test_the_workspace_shows_a_group_with_all_metrics():
 
 def test_the_command_and_the_script_save_a_workspace(capsys, monkeypatch):
     monkeypatch.setenv("WANDB_PROJECT", "mine")
-    monkeypatch.setattr(dashboard, "save", save := Mock(return_value="the URL"))
+    save = Mock(return_value="the URL")
+    monkeypatch.setattr(dashboard, "save", save)
     main(["dashboard", "me", "--group", "pareto"])
     script.main(["--project", "other", "me"])
     assert [call.args for call in save.call_args_list] == [("me", "mine", "pareto"), ("me", "other", None)]

@@ -114,7 +114,8 @@ def test_a_run_is_repeated_with_changes(run, command, tmp_path):
 
 def test_saved_values_outlast_other_defaults_but_not_a_change(run, tmp_path):
     run("edit=nada_text", "hydra.run.dir=old")
-    saved = OmegaConf.load(path := tmp_path / "old" / "config" / "config.yaml")
+    path = tmp_path / "old" / "config" / "config.yaml"
+    saved = OmegaConf.load(path)
     saved.lambda_r, saved.render.crf = 7.0, 20
     saved.domain.paper.phase2.lr = 8e-4  # as earlier releases saved it, without the calibration
     OmegaConf.save(saved, path)
@@ -176,7 +177,8 @@ def test_a_saved_run_runs_no_foreign_code_unasked(run, file, old, new, tmp_path,
     own = {"own/edit/mine.yaml": "_target_: marker.Marker", "own/experiment.yaml": "a: {_target_: marker.Marker}"}
     write(tmp_path, own)
     monkeypatch.syspath_prepend(tmp_path)
-    text = (path := tmp_path / "old" / "config" / file).read_text(encoding="utf-8")
+    path = tmp_path / "old" / "config" / file
+    text = path.read_text(encoding="utf-8")
     assert old in text
     path.write_text(
         text.replace(old, new.replace("+hydra", "++hydra").replace("/FOLDER", str(tmp_path))), encoding="utf-8"

@@ -57,7 +57,8 @@ def test_jobs_have_the_settings_that_differ(folder: Path, capsys: pytest.Capture
 def test_readers_wait_for_settings_that_another_command_saves_again(tmp_path, monkeypatch, name):
     job = write_job(tmp_path / "job", "alpha=0.04")
     (job / "config" / "hydra.yaml").write_text("hydra: {}", encoding="utf-8")
-    content = (path := job / "config" / f"{name}.yaml").read_bytes()
+    path = job / "config" / f"{name}.yaml"
+    content = path.read_bytes()
     monkeypatch.setattr("time.sleep", lambda seconds: path.write_bytes(content))
     path.write_bytes(b"")
     assert run_name(job) == "alpha=0.04"

@@ -66,7 +66,9 @@ def test_flicker_and_drop_outs_are_scored_and_shown(compare, tmp_path):
     outcome = compare("--names", "<b>ours</b>", "[theirs]", "--", "talk", "steady", "flickering")
     assert outcome.code == 0, outcome.err
     folder, metrics = results(tmp_path)
-    source, ours, theirs = (metrics["videos"][name] for name in ("source", "<b>ours</b>", "[theirs]"))
+    source = metrics["videos"]["source"]
+    ours = metrics["videos"]["<b>ours</b>"]
+    theirs = metrics["videos"]["[theirs]"]
     assert ours["flicker_1"] < source["flicker_1"] == 1 < theirs["flicker_1"]
     assert theirs["weakest"] == 0
     assert ours["weakest"] > 0.9
@@ -94,7 +96,8 @@ def test_frame_offset_and_size_do_not_change_scores(compare, tmp_path):
 
 
 def test_identity_is_scored_if_its_network_is_downloaded(compare, tmp_path, monkeypatch, request):
-    request.addfinalizer((weights := registry.entry("facenet-vggface2").path).unlink)
+    weights = registry.entry("facenet-vggface2").path
+    request.addfinalizer(weights.unlink)
     weights.touch()
     monkeypatch.setattr(identity, "load_face_network", lambda device: lambda faces: normalize(faces.mean((2, 3))))
     assert compare("talk", "steady", "flickering").code == 0

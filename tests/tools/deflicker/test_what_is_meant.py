@@ -57,7 +57,8 @@ def test_motion_continues_past_the_end_of_the_original(steady, caplog):
 )
 def test_fade_is_kept(steady, opacity, colour, has_original):
     original = panning(TOTAL)
-    edited, expected = (faded(video, opacity, colour) for video in (flickering(original), original))
+    edited = faded(flickering(original), opacity, colour)
+    expected = faded(original, opacity, colour)
     result = steady(edited, original if has_original else None)
     assert error(result, expected).max() <= error(edited, expected).max() < 12  # a step of the fade is 21
     assert error(result, expected).mean() < error(edited, expected).mean()
@@ -109,7 +110,8 @@ def test_captions_stay_readable_and_in_their_frames(steady):
     for t in range(4, 11):
         cv2.putText(captions[t], "HELLO" if t < 8 else "again", (24, 54), cv2.FONT_HERSHEY_SIMPLEX, 0.55, 255, 2)
     text = captions > 127
-    edited, expected = (np.where(text[..., None], np.uint8([255, 255, 0]), v) for v in (flickering(original), original))
+    edited = np.where(text[..., None], np.uint8([255, 255, 0]), flickering(original))
+    expected = np.where(text[..., None], np.uint8([255, 255, 0]), original)
     difference = np.abs(steady(edited, original) - expected.astype(float)).mean(3)
     assert max(difference[t][text[t]].mean() for t in range(4, 11)) < 8
     ghosts = [difference[t][text.any(0) & ~text[t]].mean() for t in range(TOTAL)]

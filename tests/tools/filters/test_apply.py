@@ -177,7 +177,8 @@ def test_demo_is_the_demo_clip_unless_a_file_has_that_name(tmp_path, capsys, mon
 
 
 def test_each_file_of_a_folder_is_edited_or_named_and_results_are_left_out(tmp_path, frames, half, caplog):
-    (folder := tmp_path / "in").mkdir()
+    folder = tmp_path / "in"
+    folder.mkdir()
     for name in ("a.jpg", "b.jp2"):
         Image.fromarray(frames[0]).save(folder / name)
     encode(folder / "c.mp4", frames[:2]).rename(folder / "c.f4v")

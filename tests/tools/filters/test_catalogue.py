@@ -90,7 +90,8 @@ def test_no_texture_has_brows_or_another_tone(name):
     surface = find_filter(name).layers[-1]
     change = surface.darken + surface.brighten
     points = chart_points()
-    brow, upper_face = (fill_polygon(points[one], (CHART, CHART)) == 1 for one in ([63, 105, 52, 53], [10, 117, 346]))
+    brow = fill_polygon(points[[63, 105, 52, 53]], (CHART, CHART)) == 1
+    upper_face = fill_polygon(points[[10, 117, 346]], (CHART, CHART)) == 1
     assert np.abs(change[brow]).max() < 0.02
     assert np.abs(np.median(change[upper_face], axis=0)).max() < 0.02
 

@@ -38,7 +38,8 @@ def rendered(name, clip, frame_ids=(0,)):
     renderer = Renderer(filter_.layers)
     for frame_id in frame_ids:
         source, heads = tracked(clip, filter_.commercial_use, max(frame_ids) + 1)[frame_id]
-        renderer.render(frame_id, frame := RgbBuffer(source.pixels), heads)
+        frame = RgbBuffer(source.pixels)
+        renderer.render(frame_id, frame, heads)
         yield source.pixels.astype(float), frame.pixels.astype(float), heads[0].head
 
 
@@ -93,7 +94,8 @@ def test_black_hair_in_dim_light_gets_strands_when_it_greys():
     [(_, after, head)] = rendered("older", "people/dim_studio")
     x, y, _ = head.pose.to_image(np.array([-1.45, 1.0, 0.5])).astype(int)
     hair = after[y - 30 : y + 30, x - 30 : x + 30].mean(2)
-    along, across = (np.abs(np.diff(hair[::3, ::3], axis=axis)).mean() for axis in (0, 1))
+    along = np.abs(np.diff(hair[::3, ::3], axis=0)).mean()
+    across = np.abs(np.diff(hair[::3, ::3], axis=1)).mean()
     assert across > 0.05 * hair.mean()
     assert across > 1.5 * along
 
@@ -109,7 +111,8 @@ def test_a_surgical_mask_stays_as_it_is(name):
 @pytest.mark.parametrize(("name", "factor"), [("lipstick", 1.7), ("lipstick:nude", 1.3)])
 def test_lipstick_on_dark_skin_in_dim_light_is_neither_dull_nor_grey(name, factor):
     [(before, after, _)] = rendered(name, "people/dim_studio")
-    bare, painted = (image[np.abs(after - before).max(2) > 5].mean(0) for image in (before, after))
+    bare = before[np.abs(after - before).max(2) > 5].mean(0)
+    painted = after[np.abs(after - before).max(2) > 5].mean(0)
     assert painted[0] > bare[0]
     assert np.ptp(painted) > factor * np.ptp(bare)
 
@@ -143,7 +146,8 @@ def test_older_reaches_hair_brows_and_neck():
 def test_a_smile_narrows_the_eyes():
     [(before, after, head)] = rendered("smile", "people/dim_studio")
     eyes = cv2.dilate(silhouette(head.points[[*mesh.LEFT_EYE, *mesh.RIGHT_EYE]], before.shape[:2]), np.ones((21, 21)))
-    open_whites, narrowed = ((image[eyes > 0.5, 2] > 2 * head.light[2]).sum() for image in (before, after))
+    open_whites = (before[eyes > 0.5, 2] > 2 * head.light[2]).sum()
+    narrowed = (after[eyes > 0.5, 2] > 2 * head.light[2]).sum()
     assert 0.5 * open_whites < narrowed < 0.85 * open_whites
 
 

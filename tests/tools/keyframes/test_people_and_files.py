@@ -75,7 +75,8 @@ def test_layers_in_a_folder_are_named_like_exported_frames(tmp_path, frames, nam
 
 
 def test_in_a_folder_of_frames_a_layer_has_the_number_of_its_frame(tmp_path, frames):
-    (video := tmp_path / "video").mkdir()
+    video = tmp_path / "video"
+    video.mkdir()
     for number, frame in enumerate(frames, 101):
         Image.fromarray(frame).save(video / f"{number:05}.png")
     layer = dot(np.zeros((360, 320, 4), np.uint8), heads_of(video)[2][0], LEFT_CHEEK, (*BLUE, 255))

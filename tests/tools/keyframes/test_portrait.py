@@ -79,7 +79,8 @@ def test_hat_and_badge_follow_motion_and_light_and_only_the_hat_goes_on_other_ta
     assert len(painted.clip_only) == 1
     assert "on the body at x=90" in painted.clip_only[0]
 
-    other, expected = (cv2.resize(moved(image, -8), None, fx=0.7, fy=0.7) for image in (frame, dressed))
+    other = cv2.resize(moved(frame, -8), None, fx=0.7, fy=0.7)
+    expected = cv2.resize(moved(dressed, -8), None, fx=0.7, fy=0.7)
     Image.fromarray(other).save(tmp_path / "other.png")
     [applied] = tempcons.apply(painted.filter, tmp_path / "other.png", f"output.root={tmp_path}")
     found = green(np.asarray(Image.open(applied.result)))

@@ -147,7 +147,8 @@ def test_after_a_cut_frames_without_a_face_are_restyled_and_reported(tmp_path, f
 def test_the_filter_restyles_other_takes_and_the_setting_overrides(tmp_path, frames, heads):
     picture = brushes.dot(sepia(frames[0]), heads[0], brushes.LEFT_CHEEK)
     painted, _ = paint(tmp_path, frames[:2], [picture])
-    Image.fromarray(other := frames[-1][:300, ::-1]).save(tmp_path / "other.png")
+    other = frames[-1][:300, ::-1]
+    Image.fromarray(other).save(tmp_path / "other.png")
     [applied] = tempcons.apply(painted.filter, tmp_path / "other.png", f"output.root={tmp_path}")
     assert distance(np.asarray(Image.open(applied.result)), sepia(other)) < 0.3 * distance(other, sepia(other))
     painted, result = paint(tmp_path, frames[:2], [picture], "restyled=false")

@@ -33,7 +33,8 @@ class DrawnFace:
 
     def movements(self, head: Head) -> np.ndarray:
         """Return three weights in [0, 1]: how far the lips have moved since the keyframe, and each eye has closed."""
-        before, after = (np.array([mesh.opening(face.points, part) for part in mesh.OPENINGS]) for face in (self, head))
+        before = np.array([mesh.opening(self.points, part) for part in mesh.OPENINGS])
+        after = np.array([mesh.opening(head.points, part) for part in mesh.OPENINGS])
         closing = ramp(1 - after[1:] / (before[1:] + 1e-3), CLOSING_RAMP)
         return np.append(ramp(np.abs(after[:1] - before[:1]), OPENING_RAMP), closing)
 

@@ -119,7 +119,8 @@ def place(sprite: Sprite, scene: Scene, observed: Observation) -> Placement:
     for level, stiffness in PASSES:
         source = sample(scene.source, field) * exposure
         if level:  # large motions are found by whole areas, not by their detail
-            new, old = (structure(image, COARSE_STRUCTURE) * near for image in (observed.image, source))
+            new = structure(observed.image, COARSE_STRUCTURE) * near
+            old = structure(source, COARSE_STRUCTURE) * near
             flow, visible = correspond(new, old, level)
         else:
             flow, visible = correspond(current, structure(source) * near)
@@ -158,7 +159,8 @@ def _light(image: np.ndarray, source: np.ndarray, weights: np.ndarray, exposure:
     """Return the smooth ratio (h, w, 3) of the frame to the keyframe's source: one colour, and local shadows."""
     offset = COLOUR_OFFSET * weights.sum()
     prior = COLOUR_PRIOR * GRID_EYES_PX**2
-    new, old = (np.tensordot(weights, pixels, 2) + offset + prior for pixels in (image / exposure, source))
+    new = np.tensordot(weights, image / exposure, 2) + offset + prior
+    old = np.tensordot(weights, source, 2) + offset + prior
     overall = exposure * new / old
     shading = np.log((gray(image) + SHADOW_OFFSET) / (gray(source * overall) + SHADOW_OFFSET))
     shading = blur(shading * weights, SHADOW_BLUR) / (blur(weights, SHADOW_BLUR) + SHADOW_PRIOR)

@@ -116,5 +116,6 @@ def _cost(keyframe: Restyled, view: View) -> float:
 
 def _at_size_of(frame: np.ndarray, image: np.ndarray, source: np.ndarray, gain: float) -> np.ndarray:
     """Resize an image to a frame, and add ``gain`` times the detail that the frame has beyond ``source``."""
-    image, source = (resized(small, frame.shape[:2], sharp=True) for small in (image, source))
+    image = resized(image, frame.shape[:2], sharp=True)
+    source = resized(source, frame.shape[:2], sharp=True)
     return image + gain * gray(cv2.subtract(frame, source, dtype=cv2.CV_32F))[..., None]

@@ -9,7 +9,7 @@ from typing import Any
 import torch
 from torch import Tensor, nn
 
-from tempcons.consistency.step_size import CodeUnit
+from tempcons.consistency.additions.step_size import CodeUnit
 
 STEP_SIZE = 0.02  # how far a step moves a code at a learning rate of 1, relative to the spread of the clip's codes
 

@@ -13,8 +13,8 @@ from torch import Tensor, nn
 from tempcons.base.frames import Frames, to_frames
 from tempcons.base.settings.components import Component
 from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
+from tempcons.consistency.monitoring.validation import MONITORED
 from tempcons.consistency.settings import PHASE_NAMES, Recipe
-from tempcons.consistency.validation import MONITORED
 from tempcons.errors import ConfigError, InputError
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.image_generator import ImageGenerator, Sampler

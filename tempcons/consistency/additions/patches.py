@@ -35,12 +35,16 @@ class TrainingPatch:
         """Return the patch of an epoch's step: a fraction of the side, but at least MIN_FLOW_PX at the flow's size."""
         side = min(CELLS, round(max(fraction, MIN_FLOW_PX / flow_size) * CELLS))
         corner = CORNERS[(epoch + step - step // CENTRE_EVERY) % len(CORNERS)]
-        top, left = (round(position * (CELLS - side)) for position in (CENTRE if is_centre_step(step) else corner))
+        row, column = CENTRE if is_centre_step(step) else corner
+        top = round(row * (CELLS - side))
+        left = round(column * (CELLS - side))
         return cls(top, left, side)
 
     def window(self, size: int) -> tuple[slice, slice]:
         """Return the patch's rows and columns in an image of ``size`` px."""
-        top, left, side = (cells * size // CELLS for cells in (self.top, self.left, self.side))
+        top = self.top * size // CELLS
+        left = self.left * size // CELLS
+        side = self.side * size // CELLS
         return slice(top, top + side), slice(left, left + side)
 
     def pixels(self, size: int) -> int:

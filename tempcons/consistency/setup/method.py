@@ -19,21 +19,21 @@ from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.recipes import choose_domain, resolve_recipes
 from tempcons.base.settings.resolve import bundled_names, resolve_settings
 from tempcons.base.settings.typed import build_dataclass, convert_value
-from tempcons.consistency.checks import (
+from tempcons.consistency.additions.step_size import step_metrics
+from tempcons.consistency.driver import Phases
+from tempcons.consistency.edited_video import USUAL_FPS, EditedVideo, Rendering, anchor_windows
+from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, by_logged_key, logged_metrics
+from tempcons.consistency.monitoring.mask_images import PairMasks, load_masks
+from tempcons.consistency.settings import PHASES, RECIPE, USED, build_recipe, warn_of_unsolved_target
+from tempcons.consistency.setup.checks import (
     adapt_generator,
     check_components,
     check_trainable,
     checked_codes,
     checked_source,
 )
-from tempcons.consistency.driver import Phases
-from tempcons.consistency.edited_video import USUAL_FPS, EditedVideo, Rendering, anchor_windows
-from tempcons.consistency.mask_images import PairMasks, load_masks
-from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, by_logged_key, logged_metrics
-from tempcons.consistency.plausibility import warn_of_mistakes
-from tempcons.consistency.settings import PHASES, RECIPE, USED, build_recipe, warn_of_unsolved_target
+from tempcons.consistency.setup.plausibility import warn_of_mistakes
 from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
-from tempcons.consistency.step_size import step_metrics
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.device import pick_device
 from tempcons.networks.family import Family, load_family
@@ -256,5 +256,6 @@ def _overrides(settings: Sequence[str], on_gpu: bool, is_spatial: bool) -> list[
     device = [] if on_gpu or "trainer" in names else ["trainer.accelerator=cpu"]
     is_ours = "recipe" not in names or "recipe=tempcons" in settings
     spatial = [f"{name}={SPATIAL[name] or 'null'}" for name in SPATIAL if is_spatial and is_ours and name not in names]
-    check_values(overrides := renew([*DEFAULTS, *quiet, *device, *spatial, *settings]))
+    overrides = renew([*DEFAULTS, *quiet, *device, *spatial, *settings])
+    check_values(overrides)
     return overrides

@@ -13,7 +13,7 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from tempcons.base.frames import evenly_spaced
-from tempcons.consistency.step_size import CodeUnit
+from tempcons.consistency.additions.step_size import CodeUnit
 from tempcons.networks.training.preconditioner import Preconditioner
 from tempcons.networks.training.typical_codes import WhitenedLatentSpace
 
@@ -91,7 +91,9 @@ class FittedLayers(nn.Module):
 
     def __init__(self, inputs: Tensor, outputs: Tensor) -> None:
         super().__init__()
-        singular_values, axes = (values[:START_COMPONENTS] for values in principal_axes(inputs))
+        singular_values, axes = principal_axes(inputs)
+        singular_values = singular_values[:START_COMPONENTS]
+        axes = axes[:START_COMPONENTS]
         axes = axes.T / singular_values.clamp_min(1e-3 * singular_values[0] + 1e-6)
         units = min(UNITS_PER_FRAME * len(inputs), MAX_START_UNITS)
         self.axes = nn.Buffer(axes / (inputs @ axes).norm(dim=1).mean().clamp_min(1e-6))

@@ -10,7 +10,7 @@ from tempcons.base.frames import Frames, Positions
 from tempcons.base.runtime.progress import track
 from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.metrics.evaluate import Evaluator, VideoMetrics, blank_frames
-from tempcons.consistency.validation import ValidationPairs
+from tempcons.consistency.monitoring.validation import ValidationPairs
 from tempcons.errors import id_ranges
 from tempcons.networks.phase_networks import PhaseNetworks
 
@@ -36,8 +36,9 @@ class Measurements:
         self.frame_ids = video.frame_ids[positions].tolist()
         self.device = networks.device
         self._measure = measure
+        direct = video.frames.select(positions)
         self.evaluator = Evaluator(
-            direct=(direct := video.frames.select(positions)),
+            direct=direct,
             flows=[flow for flow in (networks.measuring_flow, networks.second_flow) if flow is not None],
             perceptual=networks.perceptual,
             anchor=int(np.searchsorted(positions, video.anchor)),

@@ -24,8 +24,8 @@ from tempcons.base.resample import warp_images
 from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.runtime.threads import in_threads
+from tempcons.consistency.additions.excess_flow import excess_flow, texture
 from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.excess_flow import excess_flow, texture
 from tempcons.consistency.solver.pixels import mixed, weighted
 
 SIZE = 256  # the largest side in px at which flow is estimated

@@ -43,7 +43,8 @@ def last_sharp_state(render: Callable[[float], Frames], direct: Frames, minimum:
             break
         del frames  # they are memory-mapped, and the next call overwrites their file
     else:
-        frames = render(share := max(measured, key=measured.__getitem__))
+        share = max(measured, key=measured.__getitem__)
+        frames = render(share)
     return frames, GuardOutcome(share=share, trained=measured[1.0], kept=measured[share])
 
 

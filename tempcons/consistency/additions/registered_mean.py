@@ -20,8 +20,8 @@ from tempcons.base.arrays import resized, size_of, warp
 from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.runtime.threads import in_threads
+from tempcons.consistency.additions.frame_links import FrameLink, SourcedFrame
 from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.frame_links import FrameLink, SourcedFrame
 from tempcons.consistency.solver.pixels import finest_detail, weighted
 
 SOLVED_PX = 256  # larger frames are reduced to this longer side, and keep their own finer detail

@@ -17,8 +17,8 @@ from tempcons.base.arrays import fast_blur, resized
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.warp import downscale
+from tempcons.consistency.additions.frame_links import real_change
 from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.frame_links import real_change
 
 # For the calm codes, these weigh the squared change between neighbouring frames and the distance to the mean frame,
 # relative to the distance to the direct edit.
@@ -46,7 +46,8 @@ def calm_residuals(edited: EditedVideo) -> Tensor:
         parts = find_parts(edited, frames, samples.shape[-1])
         eye = torch.eye(len(frames), dtype=torch.float64)
         samples -= samples.mean(0)
-        outside, inside = (_gram(samples * weights.sqrt()) for weights in (1 - parts, parts))
+        outside = _gram(samples * (1 - parts).sqrt())
+        inside = _gram(samples * parts.sqrt())
         # If the parts fill the frame, the ridge must still exceed the rounding errors of their term.
         variance = torch.maximum(outside.diag().mean(), 0.1 * inside.diag().mean()).clamp_min(1e-3)
         keep = outside + CALM_PART_WEIGHT * inside + CALM_RIDGE * variance * eye
@@ -68,10 +69,12 @@ def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float
     """
 
     def mix_of(frames: range) -> Tensor:
-        direct, wanted = (downscale_video(video, frames, size) for video in (edited.frames, target))
+        direct = downscale_video(edited.frames, frames, size)
+        wanted = downscale_video(target, frames, size)
         weights = (1 + (PART_WEIGHT - 1) * _mean_parts(edited, frames, direct.shape[-1])).sqrt()
         corrections = wanted.sub_(direct).mul_(weights).flatten(1)
-        gram = _gram(samples := direct.sub_(direct.mean(0)).mul_(weights).flatten(1))
+        samples = direct.sub_(direct.mean(0)).mul_(weights).flatten(1)
+        gram = _gram(samples)
         step = (gram.diag()[1:] + gram.diag()[:-1] - 2 * gram.diag(1)).mean().clamp_min(1e-3)
         damped = gram + (MIN_RIDGE + ridge) * step * torch.eye(len(gram))
         return torch.linalg.solve(damped, (samples @ corrections.T).double()).T
@@ -105,7 +108,8 @@ def spatial_change(mix: Tensor, codes: Tensor) -> Tensor:
     detail = codes - smooth
     agreement = F.cosine_similarity(detail[1:].flatten(1), detail[:-1].flatten(1)).mean().clamp_min(0)
     mixed = detail + agreement * mixed_change(mix, detail)
-    contrast, remaining = (values.norm(dim=(2, 3), keepdim=True) for values in (detail, mixed))
+    contrast = detail.norm(dim=(2, 3), keepdim=True)
+    remaining = mixed.norm(dim=(2, 3), keepdim=True)
     gain = (contrast + mixed_change(mix, contrast)).clamp_min(0) / remaining.clamp_min(1e-12)
     return mixed_change(mix, smooth) + gain * mixed - detail
 

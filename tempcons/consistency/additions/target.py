@@ -15,8 +15,8 @@ import numpy as np
 from tempcons.base.arrays import fast_blur, luma
 from tempcons.base.frames import Frames, store_frames
 from tempcons.base.runtime.progress import track
+from tempcons.consistency.additions.registered_mean import RegisteredMean
 from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.registered_mean import RegisteredMean
 from tempcons.consistency.settings import Recipe
 from tempcons.consistency.solver.pixels import finest_detail
 from tempcons.consistency.solver.solve import steady_frames
@@ -53,10 +53,15 @@ def with_contrast(frame: np.ndarray, direct: np.ndarray, share: float) -> np.nda
     the warping error. Only the contrast is taken from the direct edit, because its detail flickers.
     """
     pixels = frame.astype(np.float32)
-    detail = finest_detail(grey := luma(pixels))
-    own, added, wanted = (cv2.Laplacian(image, -1) for image in (grey, detail, luma(direct.astype(np.float32))))
+    grey = luma(pixels)
+    detail = finest_detail(grey)
+    own = cv2.Laplacian(grey, -1)
+    added = cv2.Laplacian(detail, -1)
+    wanted = cv2.Laplacian(luma(direct.astype(np.float32)), -1)
     # The local mean of (own + gain * added)^2 should grow by a share of what is lost. That is quadratic in the gain.
-    a, b, lost = (fast_blur(term, CONTRAST_SIGMA_PX) for term in (added**2 + FLAT, own * added, wanted**2 - own**2))
+    a = fast_blur(added**2 + FLAT, CONTRAST_SIGMA_PX)
+    b = fast_blur(own * added, CONTRAST_SIGMA_PX)
+    lost = fast_blur(wanted**2 - own**2, CONTRAST_SIGMA_PX)
     gain = ((np.sqrt(b**2 + a * share * lost.clip(0)) - np.abs(b)) / a).clip(0, MAX_GAIN)
     return (pixels + (gain * detail)[..., None]).round().clip(0, 255).astype(np.uint8)
 
