@@ -34,7 +34,7 @@ RUN = "clip.path=talk.mp4 align.landmarks_path=points.npy inversion=encoder phas
         pytest.param(
             f"{RUN} edit=nada_sketch logger=csv flow=dis metrics.every_epochs=0",
             {
-                "tempcons.consistency.driver.fit": ["train.log"],
+                "tempcons.consistency.training.fit": ["train.log"],
                 "tempcons.run.report.report.render_run": ["full.mp4", "train.log"],
             },
             id="run",

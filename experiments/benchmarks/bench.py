@@ -29,6 +29,7 @@ import cv2
 import pandas as pd
 
 from experiments.folders import ROOT
+from tempcons.base.settings.argument import key_value_pairs
 from tempcons.base.settings.cli import report_errors
 from tempcons.errors import ConfigError, check_number
 from tempcons.video.encode import H264, VideoSettings
@@ -84,7 +85,7 @@ def timed_transcode(clip: str, folder: Path) -> dict[str, float]:
 
 def timed_filter(name: str, settings: Sequence[str], runs: int) -> pd.DataFrame:
     """Time ``tempcons apply`` and FFmpeg with the same encoder settings on ``clip.path``; see :func:`medians`."""
-    clips = [setting.partition("=")[2] for setting in settings if setting.startswith("clip.path=")]
+    clips = [value for name, value in key_value_pairs(settings) if name == "clip.path"]
     if not clips:
         raise ConfigError("bench", "--apply needs a clip", "give --clip or clip.path=VIDEO")
     others = [setting for setting in settings if not setting.startswith("clip.path=")]

@@ -36,8 +36,8 @@ def paint(frame: np.ndarray, random: np.random.Generator) -> np.ndarray:
         for y, x in random.permutation(places)[: len(places) // width**2]:
             angle = np.arctan2(right[y, x], -down[y, x])
             reach = STROKE_LENGTH * width * np.array([np.cos(angle), np.sin(angle)])
-            start = np.rint((x, y) - reach).astype(int).tolist()
-            end = np.rint((x, y) + reach).astype(int).tolist()
+            start = np.rint(np.subtract((x, y), reach)).astype(int).tolist()
+            end = np.rint(np.add((x, y), reach)).astype(int).tolist()
             cv2.line(canvas, start, end, (target[y, x] + random.normal(0, SHADE_NOISE)).tolist(), width, cv2.LINE_AA)
     return canvas
 

@@ -9,6 +9,7 @@ from pathlib import Path
 from experiments.benchmarks.delivered import delivered_scores
 from experiments.folders import ROOT
 from experiments.table import Command, Job, Options, Row
+from tempcons.base.settings.argument import setting_name
 from tempcons.run.sweep.results import read_metrics
 from tempcons.video.clip import DEMO
 
@@ -110,7 +111,7 @@ def case_jobs(cases: Mapping[str, str], settings: Sequence[str], options: Option
 def part_jobs(options: Options) -> Iterator[Job]:
     """The sketch on the demo clip, with each of the ``PARTS``."""
     for seed, (part, (_, *changes)) in product(SEEDS, PARTS.items()):
-        by_name = {setting.partition("=")[0]: setting for setting in (*SKETCH, *changes, f"seed={seed}")}
+        by_name = {setting_name(setting): setting for setting in (*SKETCH, *changes, f"seed={seed}")}
         yield sweep_job(options, f"{part}-{seed}", DEMO, list(by_name.values()), part=part)
 
 

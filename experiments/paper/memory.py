@@ -127,14 +127,14 @@ def run_stages(config: Config, lpips: FeatureDistance) -> Iterator[str]:
     count = recipe.pairs_per_step
     pairs = {name: images(count, 2) for name in ("direct", "input", "target")} | {"codes": codes(count, 2)}
     masks = FlowMaskCallback(flow, family.flow.size, recipe)
-    latent = LatentMLPPhase(generator, LevelsMapper(generator.style_dim, generator.n_latent), lpips, recipe)
-    latent.flow_masks = masks
+    latent = LatentMLPPhase(
+        generator, LevelsMapper(generator.style_dim, generator.n_latent), lpips, recipe, flow_masks=masks
+    )
     train(latent, pairs, config)
     del latent
     yield "phase 1"
 
-    phase = GeneratorTunePhase(generator, sampler, ALPHA_INTERP, lpips, recipe, in_domain=True)
-    phase.flow_masks = masks
+    phase = GeneratorTunePhase(generator, sampler, ALPHA_INTERP, lpips, recipe, in_domain=True, flow_masks=masks)
     train(phase, pairs, config)
     yield "phase 2"
 

@@ -211,7 +211,8 @@ def _demo_clip() -> Path:
 
 def _number(request: web.Request, name: str) -> float:
     with suppress(KeyError, ValueError):
-        if math.isfinite(value := float(request.query[name])):
+        value = float(request.query[name])
+        if math.isfinite(value):
             return value
     raise web.HTTPBadRequest(text=f"The parameter {name} must be a number.")
 

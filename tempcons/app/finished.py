@@ -16,6 +16,7 @@ import yaml
 from tempcons.app.playback import needs_copy
 from tempcons.app.sliders import title_and_range
 from tempcons.base.runtime.new_files import write_json
+from tempcons.base.settings.argument import key_value_pairs
 from tempcons.errors import InputError
 
 RESULTS_ROUTE, REPORTS_ROUTE = "/outputs/app", "/reports"
@@ -146,7 +147,7 @@ def edits_in(settings: dict[str, str]) -> list[str]:
 def _record_of_run(folder: Path) -> dict[str, str]:
     """Return the name and command of a whole run folder, which is what earlier versions of the page saved."""
     settings = yaml.safe_load((folder / "config" / "overrides.yaml").read_text(encoding="utf-8"))
-    values = dict(setting.split("=", 1) for setting in settings)
+    values = dict(key_value_pairs(settings))
     source = Path(values.pop("clip.path").strip("'").replace("\\'", "'"))
     for name in ("output.cache", "edit"):
         values.pop(name, None)

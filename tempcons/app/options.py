@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Self
 
 from tempcons.api import setting
+from tempcons.base.settings.argument import Argument
 from tempcons.run.arguments import compose
 from tempcons.tools.filters.settings import SETTINGS, ApplySettings, parse_settings
 
@@ -32,7 +33,7 @@ class Options:
             ConfigError: an unknown setting or a wrong value.
         """
         composed = compose(arguments)
-        shared = [argument for argument in arguments if argument.partition("=")[0] in SETTINGS]
+        shared = [argument for argument in arguments if Argument.parse(argument).key in SETTINGS]
         results = Path(composed.output.root).expanduser() / "app"
         options = cls(tuple(arguments), temporary, results, composed.family.name, parse_settings(shared))
         options.own_edits.mkdir(parents=True, exist_ok=True)  # Hydra warns of a folder that doesn't exist

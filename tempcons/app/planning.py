@@ -10,6 +10,7 @@ from tempcons.app.library import Choice
 from tempcons.app.pictures import Edits
 from tempcons.app.preview import combine
 from tempcons.app.session import Session
+from tempcons.base.settings.argument import key_value_pairs
 from tempcons.errors import ConfigError, InputError
 from tempcons.video.span import Span
 
@@ -66,7 +67,7 @@ def plan_run(session: Session, settings: Sequence[str]) -> Plan:
         if NAMES_CODE.search(setting):
             finding = f"{setting[:80]} could name code to run"
             raise ConfigError("page", finding, "give targets, interpolations and config folders to tempcons app itself")
-    values = dict(setting.partition("=")[::2] for setting in settings)
+    values = dict(key_value_pairs(settings))
     names = edits_in(values)
     people = len(session.opened.boxes) if values.get("align.face") == "all" else values.get("people", "").count("@")
     if not values.keys() & {"people", "align.face", "align.face_box"}:

@@ -95,10 +95,22 @@ def fast_blur(image: np.ndarray, sigma: float) -> np.ndarray:
     return cv2.GaussianBlur(image, (side, side), sigma)
 
 
-def masked_blur(image: np.ndarray, weight: np.ndarray, sigma: float) -> np.ndarray:
-    """Return the local mean of an image (H, W) or (H, W, 3) with weights (H, W); far from them, the plain mean."""
-    weights = weight + np.float32(1e-4) if image.ndim == 2 else cv2.merge([weight + np.float32(1e-4)] * 3)
-    return blur(image * weights, sigma) / blur(weights, sigma)
+def masked_blur(image: np.ndarray, weight: np.ndarray, sigma: float, fade: float = 0.0) -> np.ndarray:
+    """Return the local mean of an image (H, W) or (H, W, 3) with weights (H, W).
+
+    Args:
+        fade: the result fades to 0 where the local weight falls below this. Without it, the plain mean takes over.
+    """
+    if not fade:
+        weight = weight + np.float32(1e-4)
+    if image.ndim == 3:
+        weight = cv2.merge([weight] * 3)
+    return blur(image * weight, sigma) / (blur(weight, sigma) + fade)
+
+
+def mean_within(image: np.ndarray, mask: np.ndarray) -> np.ndarray:
+    """Return the mean (C,) of an image (H, W) or (H, W, C) within a soft mask (H, W), or 0 if the mask is empty."""
+    return mask.ravel() @ image.reshape(mask.size, -1) / (mask.sum() + 1e-20)
 
 
 def pixel_grid(size: tuple[int, ...]) -> np.ndarray:

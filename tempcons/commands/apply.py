@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from tempcons.base.runtime.allocator import keep_freed_memory
+from tempcons.base.settings.argument import key_value_pairs
 from tempcons.commands import log_to_terminal, new_parser
 from tempcons.compositing.filter import stack
 from tempcons.errors import ConfigError
@@ -49,15 +50,16 @@ def main(arguments: Sequence[str]) -> None:
 
 def _check_no_filter_among(settings: Sequence[str]) -> None:
     """Raise ConfigError for a filter that is written like a setting: ``hair=blue``, or ``edit=beard`` as in a run."""
-    for setting in settings:
-        name, _, value = setting.partition("=")
+    for name, value in key_value_pairs(settings):
         if name in ("edit", "filter"):
             meant = [value]
         elif ALIASES.get(name, name) in filter_names():
             meant = [name, f"strength={value}"] if re.fullmatch(r"\d?\.?\d+", value) else [f"{name}:{value}"]
         else:
             continue
-        raise ConfigError("apply", f"{setting} is not a setting", f"write: tempcons apply {shlex.join(meant)} CLIP")
+        raise ConfigError(
+            "apply", f"{name}={value} is not a setting", f"write: tempcons apply {shlex.join(meant)} CLIP"
+        )
 
 
 def clip_path(text: str) -> Path:

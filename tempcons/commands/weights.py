@@ -5,6 +5,7 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
+from tempcons.base.settings.argument import setting_name
 from tempcons.base.settings.cli import compose_overrides, report_errors
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.migration import renew, without_gone
@@ -14,7 +15,6 @@ from tempcons.errors import WeightsError
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.fetch import fetch
 from tempcons.run.arguments import expand_arguments
-from tempcons.run.sweep.names import setting_name
 
 
 def list_weights() -> None:

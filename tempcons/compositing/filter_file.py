@@ -95,7 +95,8 @@ def _read_description(path: Path, header: Mapping[str, str]) -> dict[str, Any]:
     if FORMAT not in header:
         raise InputError("filter", f"{path} holds tensors, but no filter", f"give the filter{SUFFIX} of a run")
     description = json.loads(header[FORMAT])
-    if not isinstance(version := description["version"], int) or version < 1:
+    version = description["version"]
+    if not isinstance(version, int) or version < 1:
         raise ValueError("its version is not a positive integer")
     if version > VERSION:
         finding = f"{path} has format {version}, and this tempcons reads up to {VERSION}"

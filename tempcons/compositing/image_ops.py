@@ -26,16 +26,6 @@ def gray(image: np.ndarray) -> np.ndarray:
     return image @ np.full(3, 1 / 3, np.float32)
 
 
-def weighted_mean(image: np.ndarray, weights: np.ndarray) -> np.ndarray:
-    """Average the pixels of (H, W, C) with weights (H, W), giving (C,)."""
-    return np.average(image.reshape(weights.size, -1), 0, weights.ravel())
-
-
-def mean_within(image: np.ndarray, mask: np.ndarray) -> np.ndarray:
-    """Return the mean (C,) of an image (H, W) or (H, W, C) within a soft mask (H, W), or 0 if the mask is empty."""
-    return mask.ravel() @ image.reshape(mask.size, -1) / (mask.sum() + 1e-6)
-
-
 def high_pass(image: np.ndarray) -> np.ndarray:
     """Remove the low frequencies (light and colour of whole face regions) from an image or a change (N, N, 3)."""
     return image - blur(image, WIDE_SIGMA * len(image) / GRID)

@@ -53,7 +53,8 @@ class RenderedPair:
     def distance_map(self, others: Tensor) -> Tensor:
         """Return the (2B, 1, H, W) per-pixel perceptual distance to images at full or at the flow's resolution."""
         is_full_size = others.shape == self.images.shape
-        images, features = (self.images, self.features) if is_full_size else (self.small, self.small_features)
+        images = self.images if is_full_size else self.small
+        features = self.features if is_full_size else self.small_features
         perceptual = self.lpips.map_of_features(features, self.lpips.features(others), others.shape[-2:])
         return perceptual + self.lambda_l1 * colour_difference(images, others)
 
@@ -74,8 +75,9 @@ class PairFlow:
 class FlowMaskCallback(pl.Callback):
     """Computes flow and masks of rendered pairs inside the training graph.
 
-    The callback attaches itself to the phase as ``flow_masks``. With a differentiable flow network, gradients pass
-    through the flow and the warp into the images. The warps and grids are kornia's (:mod:`tempcons.base.warp`).
+    A phase takes it as its argument ``flow_masks``. To use another one, give that to your own Trainer. With a
+    differentiable flow network, gradients pass through the flow and the warp into the images. The warps and grids are
+    kornia's (:mod:`tempcons.base.warp`).
 
     Args:
         flow: flow network.
@@ -83,12 +85,12 @@ class FlowMaskCallback(pl.Callback):
         recipe: provides k of the visibility mask, and the other settings of the masks.
 
     Example:
-        >>> import tempcons, torch
+        >>> import pytorch_lightning as pl, tempcons, torch
         >>> generator = torch.nn.Sequential(torch.nn.ConvTranspose2d(4, 3, 8, stride=8), torch.nn.Tanh())
         >>> codes = torch.randn(1, 4, 8, 8) + 0.1 * torch.randn(4, 4, 8, 8)
         >>> phases = tempcons.prepare_phases(generator, codes)
-        >>> phase = phases.latent_phase()
-        >>> phase.flow_masks = tempcons.FlowMaskCallback(tempcons.DISFlow(), size=64, recipe=phases.recipe)
+        >>> callback = tempcons.FlowMaskCallback(tempcons.DISFlow(), size=64, recipe=phases.recipe)
+        >>> pl.Trainer(callbacks=[callback]).fit(phases.latent_phase(), phases.pairs())  # doctest: +SKIP
     """
 
     def __init__(self, flow: FlowNetwork, size: int, recipe: Recipe) -> None:

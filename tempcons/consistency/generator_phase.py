@@ -9,7 +9,7 @@ import torch
 from torch import Tensor
 
 from tempcons.consistency.additions.patches import ENTIRE_CROP, TrainingPatch
-from tempcons.consistency.flow_masks import RenderedPair
+from tempcons.consistency.flow_masks import FlowMaskCallback, RenderedPair
 from tempcons.consistency.losses import cycle_loss, local_regularisation_loss, outside_mask_loss, photometric_loss
 from tempcons.consistency.pairs import Batch, stack_pair
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
@@ -31,6 +31,7 @@ class GeneratorTunePhase(ConsistencyPhase):
         recipe: loss weights and optimiser settings.
         in_domain: if true, minimise Eq. 5; otherwise Eq. 8, with the last layers frozen.
         seed: seed of the sampled codes. It is combined with the step and the device, so a resumed run samples the same.
+        flow_masks: the callback that computes flow and masks. One among your own Trainer's callbacks takes its place.
 
     Example:
         >>> import pytorch_lightning as pl, tempcons, torch
@@ -55,8 +56,9 @@ class GeneratorTunePhase(ConsistencyPhase):
         recipe: Recipe,
         in_domain: bool,
         seed: int = 0,
+        flow_masks: FlowMaskCallback | None = None,
     ) -> None:
-        super().__init__(lpips, recipe)
+        super().__init__(lpips, recipe, flow_masks)
         self.original = generator.requires_grad_(False).eval()
         self.generator = copy.deepcopy(generator)
         self.generator.unfreeze(recipe.first_layer, last_tuned_layer(generator, recipe, in_domain))
@@ -68,7 +70,7 @@ class GeneratorTunePhase(ConsistencyPhase):
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_II = L_photo + lambda_eps L_eps + lambda_r L_r + lambda_M L_M (Eq. 5); out-of-domain no L_M (Eq. 8)."""
-        r = self.recipe
+        recipe = self.recipe
         patch, batch = self.next_patch(batch, batch_idx)  # the entire crop in the paper
         codes = stack_pair(batch["codes"])  # W, fixed
         images = self.generator.render_window(codes, *patch.window(self.generator.size))  # G(W), as tuned so far
@@ -76,14 +78,15 @@ class GeneratorTunePhase(ConsistencyPhase):
             raise ConfigError("phase2", "the generator uses none of the tuned weights", "unfreeze others")
         pair, flow = self.flow_and_masks(images, batch, patch)  # Section 3.2
         losses = {
-            "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
-            "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible if r.mask_eps else None),
+            "photo": recipe.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
+            "eps": recipe.lambda_eps * cycle_loss(flow.error, flow.visible if recipe.mask_eps else None),
             **self.added_losses(pair, batch, flow),  # not in the paper
         }
         if flow.input_distance is not None and flow.difference is not None:  # Eq. 6, in-domain only
-            losses["m"] = r.lambda_m * outside_mask_loss(flow.input_distance, flow.difference, r.outside_power)
-        if r.lambda_r:
-            losses["r"] = r.lambda_r * self.lazy_regularisation(codes)  # Eq. 7
+            outside = outside_mask_loss(flow.input_distance, flow.difference, recipe.outside_power)
+            losses["m"] = recipe.lambda_m * outside
+        if recipe.lambda_r:
+            losses["r"] = recipe.lambda_r * self.lazy_regularisation(codes)  # Eq. 7
         return self.sum_and_log(losses)
 
     def lazy_regularisation(self, codes: Tensor) -> Tensor:
@@ -99,8 +102,10 @@ class GeneratorTunePhase(ConsistencyPhase):
     def local_regularisation(self, codes: Tensor, patch: TrainingPatch = ENTIRE_CROP) -> Tensor:
         """Compute L_r (Eq. 7) at a code W_r near one frame of each pair, alternating between the two frames."""
         rng = torch.Generator().manual_seed(self.seed * 1_000_003 + self.turn_of(self.global_step))
-        frame_codes = codes.chunk(2)[self.global_step // self.recipe.regularise_every % 2]
-        w_r = nearby_codes(frame_codes, self.sample_codes(len(frame_codes), rng).to(frame_codes), self.alpha_interp)
+        evaluation = self.global_step // self.recipe.regularise_every
+        frame_codes = codes.chunk(2)[evaluation % 2]
+        w_z = self.sample_codes(len(frame_codes), rng).to(frame_codes)
+        w_r = nearby_codes(frame_codes, w_z, self.alpha_interp)
         window = patch.window(self.generator.size)
         with torch.no_grad():
             original_images = self.original.render_window(w_r, *window, noise="none")
@@ -117,7 +122,8 @@ class GeneratorTunePhase(ConsistencyPhase):
         """
         super().optimizer_step(epoch, batch_idx, optimizer, optimizer_closure)
         group = optimizer.param_groups[0]
-        if rate := self.recipe.weight_decay * self.recipe.lambda_r * group["lr"] / group["initial_lr"]:
+        rate = self.recipe.weight_decay * self.recipe.lambda_r * group["lr"] / group["initial_lr"]
+        if rate:
             self.move_towards_original(1 - math.exp(-rate), with_noises=False)
 
     @torch.no_grad()
@@ -143,5 +149,7 @@ class GeneratorTunePhase(ConsistencyPhase):
 def last_tuned_layer(generator: ImageGenerator, recipe: Recipe, in_domain: bool) -> int | None:
     """Return the last layer that phase 2 tunes, or None for all. Out-of-domain, the paper freezes 8 of 18."""
     frozen = 0 if in_domain else round(recipe.frozen_share * generator.num_layers)
-    limits = [recipe.last_layer, generator.num_layers - frozen - 1 if frozen else None]
-    return min((limit for limit in limits if limit is not None), default=None)
+    if not frozen:
+        return recipe.last_layer
+    last_unfrozen = generator.num_layers - frozen - 1
+    return last_unfrozen if recipe.last_layer is None else min(recipe.last_layer, last_unfrozen)

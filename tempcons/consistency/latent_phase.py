@@ -1,14 +1,17 @@
 """Phase 1: an MLP refines the W+ codes of the direct edit; the generator is frozen (Xu 2022, Section 3.3)."""
 
+from typing import Any
+
 import torch
 from torch import Tensor, nn
 
 from tempcons.base.warp import downscale
 from tempcons.consistency.additions.frame_mapper import FrameMapper
-from tempcons.consistency.additions.motion_mapper import WARM_UP, MotionMapper
+from tempcons.consistency.additions.motion_mapper import MotionMapper
 from tempcons.consistency.additions.patches import TrainingPatch
 from tempcons.consistency.additions.step_size import CodeUnit
 from tempcons.consistency.edited_video import EditedVideo
+from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.losses import cycle_loss, photometric_loss, residual_loss, update_codes
 from tempcons.consistency.pairs import NO_IMAGES, Batch, stack_pair
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
@@ -25,11 +28,13 @@ class LatentMLPPhase(ConsistencyPhase):
 
     Args:
         generator: the generator of the direct edit; frozen.
-        mapper: the MLP f, which maps the rows (B, L, D) of codes to residuals of that shape.
+        mapper: the MLP f, which maps the rows (B, L, D) of codes to residuals of that shape. It may supply its
+            ``optimiser(lr)``, and the ``warm_up_steps`` which that needs.
         lpips: perceptual network of the losses.
         recipe: loss weights, optimiser settings and the step size alpha.
         proxy: low-resolution network that replaces the generator during training; None uses the generator.
         thumbnails: the earlier name of ``proxy``.
+        flow_masks: the callback that computes flow and masks. One among your own Trainer's callbacks takes its place.
 
     Example:
         >>> import pytorch_lightning as pl, tempcons, torch
@@ -53,12 +58,34 @@ class LatentMLPPhase(ConsistencyPhase):
         recipe: Recipe,
         proxy: Thumbnails | None = None,
         thumbnails: Thumbnails | None = None,
+        flow_masks: FlowMaskCallback | None = None,
     ) -> None:
-        super().__init__(lpips, recipe)
+        super().__init__(lpips, recipe, flow_masks)
         self.generator = generator.requires_grad_(False).eval()
         self.mapper = mapper
         self.proxy = proxy or thumbnails
         self.proxy_cache: dict[int, Tensor] = {}  # the proxy's rendering of the direct edit, by frame id
+
+    def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
+        """L_I = L_photo + lambda_eps L_eps + lambda_rf L_rf (Eq. 3)."""
+        recipe = self.recipe
+        patch, batch = self.next_patch(self.at_rendered_size(batch), batch_idx)  # the entire crop in the paper
+        codes = stack_pair(batch["codes"])  # W
+        residual = self.residuals(codes)  # f(W)
+        refined = update_codes(codes, residual, recipe.alpha)  # W + alpha f(W), Eq. 2
+        images = self.render_pairs(refined, codes, batch, patch)  # G(W + alpha f(W))
+        pair, flow = self.flow_and_masks(images, batch, patch)  # Section 3.2
+        losses = {
+            "photo": recipe.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
+            "eps": recipe.lambda_eps * cycle_loss(flow.error, flow.visible if recipe.mask_eps else None),
+            **self.added_losses(pair, batch, flow),  # not in the paper
+            "rf": recipe.lambda_rf * residual_loss(residual),  # Eq. 4
+        }
+        return self.sum_and_log(losses)
+
+    def residuals(self, codes: Tensor) -> Tensor:
+        """Return f(W), in the shape of the generator's codes."""
+        return self.generator.from_rows(self.mapper(self.generator.to_rows(codes)))
 
     def at_rendered_size(self, batch: Batch) -> Batch:
         """Downscale the batch's images to the resolution of :meth:`render_refined`."""
@@ -92,33 +119,14 @@ class LatentMLPPhase(ConsistencyPhase):
             if frame_id not in self.proxy_cache:
                 self.proxy_cache[frame_id] = self.proxy.synthesis(code[None])
         before = patch.crop(torch.cat([self.proxy_cache[i] for i in frame_ids]))
-        return direct + self.proxy.render_window(refined, *patch.window(self.proxy.size)) - before
-
-    def residuals(self, codes: Tensor) -> Tensor:
-        """Return f(W), in the shape of the generator's codes."""
-        return self.generator.from_rows(self.mapper(self.generator.to_rows(codes)))
-
-    def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
-        """L_I = L_photo + lambda_eps L_eps + lambda_rf L_rf (Eq. 3)."""
-        r = self.recipe
-        patch, batch = self.next_patch(self.at_rendered_size(batch), batch_idx)  # the entire crop in the paper
-        codes = stack_pair(batch["codes"])  # W
-        residual = self.residuals(codes)  # f(W)
-        refined = update_codes(codes, residual, r.alpha)  # W + alpha f(W), Eq. 2
-        images = self.render_pairs(refined, codes, batch, patch)  # G(W + alpha f(W))
-        pair, flow = self.flow_and_masks(images, batch, patch)  # Section 3.2
-        losses = {
-            "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
-            "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible if r.mask_eps else None),
-            **self.added_losses(pair, batch, flow),  # not in the paper
-            "rf": r.lambda_rf * residual_loss(residual),  # Eq. 4
-        }
-        return self.sum_and_log(losses)
+        after = self.proxy.render_window(refined, *patch.window(self.proxy.size))
+        return direct + after - before
 
     @torch.no_grad()
     def refine(self, codes: Tensor) -> Tensor:
         """Apply the update of Eq. 2 to codes on any device, with the MLP's current weights."""
-        return update_codes(codes, self.residuals(codes.to(self.device)).to(codes.device), self.recipe.alpha)
+        residuals = self.residuals(codes.to(self.device))
+        return update_codes(codes, residuals.to(codes.device), self.recipe.alpha)
 
     @torch.no_grad()
     def render(self, codes: Tensor) -> Tensor:
@@ -126,11 +134,11 @@ class LatentMLPPhase(ConsistencyPhase):
         return self.generator.synthesis(self.refine(codes.to(self.device))).to(codes.device)
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        if isinstance(self.mapper, MotionMapper):
-            return self.with_schedule(self.mapper.optimiser(self.settings.lr), WARM_UP)
-        if isinstance(self.mapper, FrameMapper):
-            return self.with_schedule(self.mapper.optimiser(self.settings.lr))
-        return self.build_optimiser(self.mapper)
+        """Return the mapper's own optimiser, or else the paper's Adam."""
+        mapper: Any = self.mapper
+        if not hasattr(mapper, "optimiser"):
+            return self.build_optimiser(mapper)
+        return self.with_schedule(mapper.optimiser(self.settings.lr), getattr(mapper, "warm_up_steps", 1))
 
 
 def build_mapper(edited: EditedVideo, recipe: Recipe, start: Tensor | None = None) -> nn.Module:
@@ -138,7 +146,8 @@ def build_mapper(edited: EditedVideo, recipe: Recipe, start: Tensor | None = Non
     generator = edited.generator
     unit = CodeUnit.of(edited.generator, edited.codes)
     codes = generator.to_rows(edited.codes)
-    start = None if start is None else generator.to_rows(start)
+    if start is not None:
+        start = generator.to_rows(start)
     if recipe.mapper == "frames":
         return FrameMapper(codes, recipe.alpha, start, unit)
     if recipe.mapper == "motion":

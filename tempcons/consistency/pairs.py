@@ -24,85 +24,6 @@ NO_IMAGES = ("frame_ids", "codes")  # all other entries of a batch are images or
 GOLDEN_RATIO = (1 + 5**0.5) / 2
 
 
-def anchor_pairs(windows: Sequence[AnchorWindow]) -> list[Pair]:
-    """Return (anchor, i) for each frame i of a window, and (anchor, next anchor) for overlapping windows."""
-    pairs = [(window.anchor, i) for window in windows for i in window.frames if i != window.anchor]
-    for earlier, later in pairwise(windows):
-        if later.frames.start < earlier.frames.stop and earlier.anchor != later.anchor:
-            pairs.append((earlier.anchor, later.anchor))
-    return list(dict.fromkeys(pairs))
-
-
-def neighbour_pairs(scenes: Sequence[range]) -> list[Pair]:
-    """Return (i, i + 1) for all neighbouring frames within a scene."""
-    return [(i, i + 1) for scene in scenes for i in scene[:-1]]
-
-
-class PairDataset(Dataset):
-    """The codes and images of frame pairs, which :class:`AnchorPairDataModule` batches."""
-
-    def __init__(self, edited: EditedVideo, codes: Tensor, pairs: str, target: Frames | None) -> None:
-        self.pairs = anchor_pairs(edited.windows) * ANCHOR_REPEATS[pairs]
-        self.pairs += neighbour_pairs(edited.scenes) if pairs in ("neighbour", "both") else []
-        self.codes = codes.detach().cpu()
-        self.frame_ids = edited.frame_ids
-        self.masks = edited.masks
-        self.videos = {"direct": edited.frames}
-        if edited.domain == "in":
-            assert edited.aligned is not None, "an in-domain edit needs its source"
-            self.videos["input"] = edited.aligned
-        if target is not None:
-            self.videos["target"] = target
-
-    def __len__(self) -> int:
-        return len(self.pairs)
-
-    def __getitem__(self, index: int) -> Batch:
-        return self.load(list(self.pairs[index]))
-
-    def load(self, pair: list[int]) -> Batch:
-        """Return the sample of the two frames at these indices."""
-        images = {name: video.images(pair) for name, video in self.videos.items()}
-        if self.masks is not None:
-            size = images["direct"].shape[-1]
-            images["unoccluded"] = self.masks.unoccluded(pair, pair[::-1], size)
-            images["parts"] = self.masks.parts(pair, size)
-        return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images}
-
-
-class RaritySampler(DistributedSampler):
-    """Shuffles the N pairs. A step whose patch lies at the centre samples its pair by ``weights`` (N,) instead."""
-
-    def __init__(self, dataset: Dataset, world_size: int, rank: int, seed: int, weights: Tensor, batch: int) -> None:
-        super().__init__(dataset, world_size, rank, seed=seed)
-        self.cumulative = weights.double().cumsum(0) / weights.double().sum()
-        self.batch = batch
-
-    def __iter__(self) -> Iterator[int]:
-        random = torch.Generator().manual_seed(hash((self.seed, self.epoch, self.rank)) % 2**63)
-        fraction = torch.rand((), generator=random).item()
-        for position, index in enumerate(super().__iter__()):
-            if is_centre_step(position // self.batch * self.num_replicas + self.rank):
-                fraction = (fraction + GOLDEN_RATIO) % 1  # random samples could miss a rare kind of frame
-                yield min(int(torch.searchsorted(self.cumulative, fraction)), len(self.cumulative) - 1)
-            else:
-                yield index
-
-
-class ResumedSampler(DistributedSampler):
-    """Continues another sampler in an ``epoch`` of which ``done`` samples were trained on before an interruption."""
-
-    def __init__(self, sampler: DistributedSampler, epoch: int, done: int) -> None:
-        super().__init__(sampler.dataset, sampler.num_replicas, sampler.rank)
-        self.sampler = sampler
-        self.done = {epoch: done}
-        self.set_epoch(epoch)  # a loader's workers begin before Lightning sets it
-
-    def __iter__(self) -> Iterator[int]:
-        self.sampler.set_epoch(self.epoch)
-        yield from islice(self.sampler, self.done.get(self.epoch, 0), None)
-
-
 class AnchorPairDataModule(pl.LightningDataModule):
     """Samples (anchor, i) frame pairs, and optionally neighbouring frames, from a cached edited video.
 
@@ -159,7 +80,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
         epoch = loop.epoch_progress.current.ready - 1
         batches = loop.batch_idx + 1
         if epoch < 0 or batches >= self.trainer.num_training_batches:
-            epoch = epoch + 1
+            epoch += 1
             batches = 0
         return {"epoch": epoch, "samples": batches * self.pairs_per_step}
 
@@ -170,7 +91,8 @@ class AnchorPairDataModule(pl.LightningDataModule):
         self.resumed_at = None
 
     def train_dataloader(self) -> DataLoader:
-        world_size, rank = (self.trainer.world_size, self.trainer.global_rank) if self.trainer else (1, 0)
+        world_size = self.trainer.world_size if self.trainer else 1
+        rank = self.trainer.global_rank if self.trainer else 0
         sampler: DistributedSampler = DistributedSampler(self.dataset, world_size, rank, seed=self.seed)
         if self.rarity is not None and len(self.dataset):
             weights = self.rarity[[frame for _, frame in self.dataset.pairs]]
@@ -192,6 +114,87 @@ class AnchorPairDataModule(pl.LightningDataModule):
         batches: Any = [{"pairs": self.validation, "codes": self.dataset.codes[self.validation.positions]}]
         # Without a generator of its own, the loader would take a random number from training.
         return DataLoader(batches, batch_size=None, generator=torch.Generator())
+
+
+def anchor_pairs(windows: Sequence[AnchorWindow]) -> list[Pair]:
+    """Return (anchor, i) for each frame i of a window, and (anchor, next anchor) for overlapping windows."""
+    pairs = [(window.anchor, i) for window in windows for i in window.frames if i != window.anchor]
+    for earlier, later in pairwise(windows):
+        if later.frames.start < earlier.frames.stop and earlier.anchor != later.anchor:
+            pairs.append((earlier.anchor, later.anchor))
+    return list(dict.fromkeys(pairs))
+
+
+def neighbour_pairs(scenes: Sequence[range]) -> list[Pair]:
+    """Return (i, i + 1) for all neighbouring frames within a scene."""
+    return [(i, i + 1) for scene in scenes for i in scene[:-1]]
+
+
+class PairDataset(Dataset):
+    """The codes and images of frame pairs, which :class:`AnchorPairDataModule` batches."""
+
+    def __init__(self, edited: EditedVideo, codes: Tensor, pairs: str, target: Frames | None) -> None:
+        self.pairs = anchor_pairs(edited.windows) * ANCHOR_REPEATS[pairs]
+        if pairs in ("neighbour", "both"):
+            self.pairs += neighbour_pairs(edited.scenes)
+        self.codes = codes.detach().cpu()
+        self.frame_ids = edited.frame_ids
+        self.masks = edited.masks
+        self.videos = {"direct": edited.frames}
+        if edited.domain == "in":
+            assert edited.aligned is not None, "an in-domain edit needs its source"
+            self.videos["input"] = edited.aligned
+        if target is not None:
+            self.videos["target"] = target
+
+    def __len__(self) -> int:
+        return len(self.pairs)
+
+    def __getitem__(self, index: int) -> Batch:
+        return self.load(list(self.pairs[index]))
+
+    def load(self, pair: list[int]) -> Batch:
+        """Return the sample of the two frames at these indices."""
+        images = {name: video.images(pair) for name, video in self.videos.items()}
+        if self.masks is not None:
+            size = images["direct"].shape[-1]
+            images["unoccluded"] = self.masks.unoccluded(pair, pair[::-1], size)
+            images["parts"] = self.masks.parts(pair, size)
+        return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images}
+
+
+class RaritySampler(DistributedSampler):
+    """Shuffles the N pairs. A step whose patch lies at the centre samples its pair by ``weights`` (N,) instead."""
+
+    def __init__(self, dataset: Dataset, world_size: int, rank: int, seed: int, weights: Tensor, batch: int) -> None:
+        super().__init__(dataset, world_size, rank, seed=seed)
+        self.cumulative = weights.double().cumsum(0) / weights.double().sum()
+        self.batch = batch
+
+    def __iter__(self) -> Iterator[int]:
+        random = torch.Generator().manual_seed(hash((self.seed, self.epoch, self.rank)) % 2**63)
+        fraction = torch.rand((), generator=random).item()
+        for position, index in enumerate(super().__iter__()):
+            step = position // self.batch
+            if is_centre_step(step * self.num_replicas + self.rank):
+                fraction = (fraction + GOLDEN_RATIO) % 1  # random samples could miss a rare kind of frame
+                yield min(int(torch.searchsorted(self.cumulative, fraction)), len(self.cumulative) - 1)
+            else:
+                yield index
+
+
+class ResumedSampler(DistributedSampler):
+    """Continues another sampler in an ``epoch`` of which ``done`` samples were trained on before an interruption."""
+
+    def __init__(self, sampler: DistributedSampler, epoch: int, done: int) -> None:
+        super().__init__(sampler.dataset, sampler.num_replicas, sampler.rank)
+        self.sampler = sampler
+        self.done = {epoch: done}
+        self.set_epoch(epoch)  # a loader's workers begin before Lightning sets it
+
+    def __iter__(self) -> Iterator[int]:
+        self.sampler.set_epoch(self.epoch)
+        yield from islice(self.sampler, self.done.get(self.epoch, 0), None)
 
 
 def stack_pair(values: Tensor) -> Tensor:

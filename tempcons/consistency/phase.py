@@ -1,6 +1,7 @@
 """Base class of both phases: flow and masks of a rendered pair, the total loss, validation and the optimiser."""
 
 from collections.abc import Sequence
+from dataclasses import asdict
 from functools import partial
 from typing import Any, ClassVar
 
@@ -31,16 +32,20 @@ class ConsistencyPhase(PartialCheckpointModule):
 
     Args:
         lpips: perceptual network of the losses.
-        recipe: loss weights and optimiser settings.
+        recipe: loss weights and optimiser settings. ``hparams`` has them as plain values.
+        flow_masks: the callback that computes flow and masks. One among your own Trainer's callbacks takes its place.
     """
 
     phase_name: ClassVar[str]  # "phase1" or "phase2"
     generator: ImageGenerator
-    flow_masks: FlowMaskCallback  # set it, or give it to the Trainer as a callback
+    flow_masks: FlowMaskCallback
     loss_terms: dict[str, Tensor]  # the weighted losses of the current step, for the training curve
 
-    def __init__(self, lpips: FeatureDistance, recipe: Recipe) -> None:
+    def __init__(self, lpips: FeatureDistance, recipe: Recipe, flow_masks: FlowMaskCallback | None = None) -> None:
         super().__init__()
+        self.save_hyperparameters(asdict(recipe))  # plain values, so that a checkpoint loads with weights_only
+        if flow_masks is not None:
+            self.flow_masks = flow_masks
         self.lpips = lpips
         self.recipe = recipe
         losses = losses_of_phase(recipe, self.phase_name)
@@ -93,7 +98,8 @@ class ConsistencyPhase(PartialCheckpointModule):
         """Return the patch that this step renders, and the batch with its images cropped to it."""
         turn = self.turn_of(batch_idx)
         patch = TrainingPatch.at_step(turn, self.settings.patch, self.flow_masks.size, self.current_epoch)
-        return patch, {name: values if name in NO_IMAGES else patch.crop(values) for name, values in batch.items()}
+        cropped = {name: patch.crop(values) for name, values in batch.items() if name not in NO_IMAGES}
+        return patch, batch | cropped
 
     def flow_and_masks(
         self, images: Tensor, batch: Batch, patch: TrainingPatch = ENTIRE_CROP
@@ -122,7 +128,8 @@ class ConsistencyPhase(PartialCheckpointModule):
         # Callbacks may monitor the same means by the keys of the training curve.
         log({f"train/{name.replace('/', '_', 1)}": value for name, value in logged.items()}, logger=False)
         if self.trainer.world_size > 1:  # DDP waits for the gradient of every weight, even of one that no loss uses
-            loss = loss + 0 * torch.stack([weight.sum() for weight in self.parameters() if weight.requires_grad]).sum()
+            weight_sums = [weight.sum() for weight in self.parameters() if weight.requires_grad]
+            loss = loss + 0 * torch.stack(weight_sums).sum()
         return loss
 
     def validation_step(self, batch: dict[str, Any], batch_idx: int) -> dict[str, float]:
@@ -145,7 +152,8 @@ class ConsistencyPhase(PartialCheckpointModule):
         gpus = [self.device] if self.device.type == "cuda" else []
         with torch.autocast(self.device.type, enabled=False), torch.random.fork_rng(gpus):
             frames = np.concatenate(list(self.generator.map_batches(render, codes.to(self.device), self.device)))
-            return pairs.estimate(pairs.evaluator.to(self.device).measure(Frames(frames)))
+            sample = pairs.evaluator.to(self.device).measure(Frames(frames))
+        return pairs.estimate(sample)
 
     def build_optimiser(self, network: nn.Module, noises: Sequence[nn.Parameter] = ()) -> OptimizerLRScheduler:
         """Return Adam with the phase's schedule. If ``kernel_lr`` is set, Muon trains the convolution kernels.
@@ -156,10 +164,11 @@ class ConsistencyPhase(PartialCheckpointModule):
         settings = self.settings
         noise_ids = set(map(id, noises))
         trained = [weight for weight in network.parameters() if weight.requires_grad and id(weight) not in noise_ids]
-        scale = [network.lr_scale] if isinstance(network, ImageGenerator) else []
+        lr_scale = network.lr_scale if isinstance(network, ImageGenerator) else lambda weight: 1.0
         fused = not self.trainer.gradient_clip_val  # in mixed precision, Lightning can't clip with a fused optimiser
-        groups = parameter_groups(trained, settings.lr, settings.kernel_lr, *scale)
-        groups += [{"params": list(noises), "lr": settings.noise_lr}] if noises else []
+        groups = parameter_groups(trained, settings.lr, settings.kernel_lr, lr_scale)
+        if noises:
+            groups.append({"params": list(noises), "lr": settings.noise_lr})
         return self.with_schedule(Muon(groups, settings.lr, fused=fused))
 
     def with_schedule(self, optimiser: torch.optim.Optimizer, rise: int = 1) -> OptimizerLRScheduler:

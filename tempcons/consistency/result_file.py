@@ -29,7 +29,10 @@ from tempcons.networks.weights.load import load_generator
 from tempcons.networks.weights.settings import SIZES
 
 FORMAT = 1
-FIRST_FILE, HEADER_KEY, WEIGHTS, FLOWS = "result.safetensors", "tempcons", "weights.", "flows"
+FIRST_FILE = "result.safetensors"
+HEADER_KEY = "tempcons"
+WEIGHTS = "weights."
+FLOWS = "flows"
 LICENCE = "that of the generator that it was tuned from"
 # The size of an unchanged weight may differ by this fraction, because loading rounds differently on another machine.
 SIZE_TOLERANCE = 1e-3
@@ -70,7 +73,8 @@ def write_results(
         codes = result.codes.detach().cpu()
         varies = (codes != codes[0]).any(0)
         tensors |= {"codes.first": codes[0].clone(), "codes.varies": varies, "codes.varying": codes[:, varies]}
-        tensors |= {} if result.flows is None else {FLOWS: result.flows.half()}
+        if result.flows is not None:
+            tensors[FLOWS] = result.flows.half()
         if not isinstance(result.generator, FaceGenerator):
             tensors[RENDERING] = _sampled_pixels(result.generator, codes, device)
         header: dict[str, Any] = {
@@ -112,8 +116,10 @@ def read_result(
     tuned = _original(path, header, generator)
     if isinstance(tuned, FaceGenerator):  # the tensors that were fitted to the clip have other shapes
         for name in dict(tuned.noises.named_buffers()):
-            setattr(tuned.noises, name, changed.get(f"noises.{name}", getattr(tuned.noises, name)).float().clone())
-        tuned.motion = changed["motion"].float().clone() if "motion" in changed else tuned.motion
+            noise = changed.get(f"noises.{name}", getattr(tuned.noises, name))
+            setattr(tuned.noises, name, noise.float().clone())
+        if "motion" in changed:
+            tuned.motion = changed["motion"].float().clone()
         tuned.late_fields = header["late_fields"] or tuned.late_fields
     if problem := _mismatch(_tensors(tuned), changed, unchanged):
         finding = f"{path} was made with another generator: {problem}"

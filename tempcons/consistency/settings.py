@@ -13,6 +13,8 @@ from tempcons.networks.training.settings import WARM_UP_FRACTION, Schedule
 
 log = logging.getLogger(__name__)
 
+MapperInit = Literal["zero", "random", "solved", "calm"]
+
 PHASE_NAMES = ("phase1", "phase2")
 OWN_TERMS = ("photo", "eps", "rf", "r", "m", "target", "sharp")  # names of the bundled losses in logs
 PHASES = ("direct", "latent", "generator", "both", "full")  # the values of the setting ``phase``
@@ -92,9 +94,8 @@ class Recipe:
     )
     target_anchor: float  # how strongly the target ties distant frames together; 0 only removes flicker
     target_data: float  # how strongly the target is tied to the direct edit
-    target_pixels: float = (
-        0.0  # phase 1: weight of the pixels' root mean square error within the distance to the target
-    )
+    # phase 1: weight of the pixels' root mean square error within the distance to the target
+    target_pixels: float = 0.0
     pairs: Literal["anchor", "neighbour", "both"]  # "anchor" is the paper's; "both" repeats anchor pairs twice
     # phase 1 trains against the anchor's image in the direct edit; the trained MLP still moves the anchor's code
     fixed_anchor: bool = False
@@ -116,7 +117,7 @@ class Recipe:
     # Where phase 1 starts: at the direct edit ("zero"), near it ("random"), or at solved residuals, which bring
     # it close to a solved target ("solved") or make it change little ("calm"). "calm" acts like "solved" if no motion
     # step is possible. Both act like "zero" with the mapper "levels", and "solved" also does without a target.
-    mapper_init: Literal["zero", "random", "solved", "calm"]
+    mapper_init: MapperInit
     # What gives the residuals: the paper's MLP on the codes, an MLP on their principal components, or a table.
     mapper: Literal["levels", "motion", "frames"] = "levels"
     thumbnails: bool = False  # train phase 1 on the generator's low-resolution proxy, if it has one
@@ -174,14 +175,15 @@ def build_recipe(values: dict[str, Any]) -> Recipe:
     if successor := CHOICES["target_solver"].get(str(values.get("target_solver"))):  # an old name in a user's file
         values = values | {"target_solver": successor}
     for name in COUNTS:
-        if type(count := values.get(name)) is int:
+        count = values.get(name)
+        if type(count) is int:
             check_number(name, count, 0)
             values = values | {name: count > 0}
     return build_dataclass(Recipe, {name: values[name] for name in RECIPE if name in values}, "")
 
 
-def warn_of_unsolved_target(overrides: Sequence[str]) -> None:
+def warn_of_unsolved_target(typed_names: Sequence[str]) -> None:
     """Warn of the settings of a solved target on the command line of a run with calm codes, which solves none."""
-    for name in (override.lstrip("+").partition("=")[0] for override in overrides):
+    for name in typed_names:
         if name in ("target_solver", "target_anchor", "target_data"):
             log.warning("%s has no effect: calm codes need no solved target; set mapper_init=solved", name)

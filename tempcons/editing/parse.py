@@ -99,7 +99,8 @@ def _stack_item(item: str, shared: dict[str, Any], catalogue: Catalogue) -> list
     """
     if is_path(item):
         path, strength = split_path(item)
-        if not os.path.isfile(path := os.path.expanduser(path)):
+        path = os.path.expanduser(path)
+        if not os.path.isfile(path):
             raise ConfigError("config", f"edit.stack: no file {path}", "give the path of a direction in latent space")
         [values] = _parts([Request("direction", strength=strength)], shared | {"file": path}, catalogue)
         return [values | {"name": Path(path).name}]  # with its suffix, it is never the name of a bundled edit

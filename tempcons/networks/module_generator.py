@@ -68,7 +68,8 @@ class ModuleGenerator(ImageGenerator):
         """Adapt the module that ``family.generator`` names. It has ``code_shape``, and may have ``sample_codes``."""
         if isinstance(module, ImageGenerator):
             return module.freeze()
-        if len(shape := tuple(getattr(module, "code_shape", ()))) != 2:
+        shape = tuple(getattr(module, "code_shape", ()))
+        if len(shape) != 2:
             finding = f"family.generator: {type(module).__name__} doesn't tell the shape of its codes"
             raise ConfigError("config", finding, "give it the attribute code_shape = (L, D)")
         module = copy_of(module)  # phase 2 tunes a copy, so a copy must pass the checks

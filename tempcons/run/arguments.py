@@ -5,13 +5,13 @@ import sys
 from collections.abc import Collection, Sequence
 from typing import Any
 
-from hydra.core.override_parser.overrides_parser import OverridesParser
 from omegaconf import DictConfig
 
+from tempcons.base.settings.argument import Argument, key_value_pairs
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.cli import check_values, compose_overrides
 from tempcons.base.settings.folders import folders_in
-from tempcons.base.settings.hydra_internals import split_flags
+from tempcons.base.settings.hydra_internals import parse_overrides, split_flags
 from tempcons.base.settings.migration import renew
 from tempcons.base.settings.quoting import LISTS, STACKS, TEXTS, is_parsable, quote_argument, quoted
 from tempcons.editing.sentences.limits import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
@@ -52,40 +52,60 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
     flags, overrides = split_flags(typed)
     is_sweep = "--multirun" in flags
     _check_lengths(overrides, is_sweep)
-    check_values(overrides := renew(overrides, flags))
+    overrides = renew(overrides, flags)
+    check_values(overrides)
     edits = Catalogue(folders_in([*flags, *overrides])).names("edit")
-    has_source = any(a.startswith("edit.source=") for a in overrides)
+    has_source = "edit.source" in dict(key_value_pairs(overrides))
     expanded = [quote_argument(edit_argument(a, edits, is_sweep, has_source), is_sweep) for a in overrides]
     expanded = [re.sub(r"^edit=\[", "edit.stack=[", a) for a in expanded]
-    if any(a.startswith("edit.stack=") for a in expanded):
-        if single := next((a for a in expanded if a.startswith("edit=") and a != "edit=stack"), None):
-            raise ConfigError("config", f"{single} conflicts with edit.stack", "leave one of them out")
-        expanded += [] if "edit=stack" in expanded else ["edit=stack"]
-    elif any(a.startswith("edit.target=") for a in expanded) and not any(
-        re.match("(edit|experiment)=", a) for a in expanded
-    ):
-        expanded += ["edit=words"]
-    if {"edit", "people"} <= (names := {a.partition("=")[0] for a in expanded}) and "domain" not in names:
-        expanded += [] if "people=null" in expanded else ["domain=auto"]  # the unused edit may select another
+    expanded += _implied_choices(key_value_pairs(expanded))
     if "edit=words" in expanded:  # fail early: the run repeats this check, but only after importing torch
-        for argument in (a for a in expanded if a.startswith("edit.target=") and not a.isascii()):
-            check_characters(argument.partition("=")[2].strip("\"'"))
+        for name, value in key_value_pairs(expanded):
+            if name == "edit.target" and not value.isascii():
+                check_characters(value.strip("\"'"))
     if DRY_RUN in expanded:
         if is_sweep:
             raise ConfigError("config", "a sweep has no --dry-run", "leave -m out, and try one of its jobs")
         expanded += DRY_RUN_OVERRIDES
-    for text in [] if has_source else [text for override in overrides for text in texts_in(override, is_sweep)]:
-        if not is_path(text) and list(map(str, (reading := parse_text(text, edits)).requests)) != [text]:
-            print(*(f"edit: {line}" for line in (reading, *reading.notes)), sep="\n", flush=True, file=sys.stderr)
+    if not has_source:
+        _print_readings([text for override in overrides for text in texts_in(override, is_sweep)], edits)
     if {"--cfg=job", "--cfg=all"} & set(flags):  # Hydra can't resolve its own part alone
         flags = [*dict.fromkeys([*flags, "--resolve"])]
-    return ["-m"] * is_sweep + expanded + [flag for flag in flags if flag != "--multirun"]
+    if is_sweep:
+        expanded.insert(0, "-m")
+    return expanded + [flag for flag in flags if flag != "--multirun"]
+
+
+def _implied_choices(overrides: Sequence[tuple[str, str]]) -> list[str]:
+    """Return the options of groups that these keys and values need; ConfigError for an edit next to a stack."""
+    given = dict(overrides)
+    implied = {}
+    if "edit.stack" in given:
+        for name, value in overrides:
+            if name == "edit" and value != "stack":
+                raise ConfigError("config", f"edit={value} conflicts with edit.stack", "leave one of them out")
+        implied["edit"] = "stack"
+    elif "edit.target" in given and "experiment" not in given:
+        implied["edit"] = "words"
+    if "edit" in given | implied and given.get("people", "null") != "null":
+        implied["domain"] = "auto"  # the unused edit may select another
+    return [f"{group}={option}" for group, option in implied.items() if group not in given]
+
+
+def _print_readings(texts: Sequence[str], edits: Collection[str]) -> None:
+    """Say on stderr how each text was understood, unless it was taken as it is."""
+    for text in texts:
+        if is_path(text):
+            continue
+        reading = parse_text(text, edits)
+        if list(map(str, reading.requests)) != [text]:
+            for line in (reading, *reading.notes):
+                print(f"edit: {line}", flush=True, file=sys.stderr)
 
 
 def _check_lengths(overrides: Sequence[str], is_sweep: bool) -> None:
     """Raise ConfigError for a text that is too long, before Hydra's parser spends minutes on it."""
-    for override in overrides:
-        name, _, value = override.lstrip("+").partition("=")
+    for _, name, _, value in map(Argument.parse, overrides):
         if name in (*STACKS, *TEXTS, "people"):
             is_list = is_sweep or value.startswith("[")
             check_length(name, value.strip("\"'"), MAX_LIST_LENGTH if is_list else MAX_LENGTH)
@@ -100,9 +120,9 @@ def edit_argument(argument: str, edits: Collection[str], is_sweep: bool = False,
     Args:
         has_source: ``edit.source`` is given, so a text is used as the target unchanged.
     """
-    name, _, value = argument.partition("=")
+    prefix, name, _, value = Argument.parse(argument)
     texts = _texts(value, is_sweep)
-    if name != "edit" or re.match(r"\[|\w+\(", value) or (len(texts) > 1 and not is_sweep):
+    if prefix or name != "edit" or re.match(r"\[|\w+\(", value) or (len(texts) > 1 and not is_sweep):
         return argument
     if has_source and not any(text in edits for text in texts):
         return f"edit.target={value}"
@@ -118,14 +138,15 @@ def edit_argument(argument: str, edits: Collection[str], is_sweep: bool = False,
 
 def texts_in(argument: str, is_sweep: bool = False) -> list[str]:
     """Return the names and texts in ``edit=...``, ``edit.stack=...`` or ``people=...``, without strength and place."""
-    name, _, value = argument.partition("=")
-    if name not in LISTS or value == "null" or re.match(r"\w+\(", value):
+    prefix, name, _, value = Argument.parse(argument)
+    if prefix or name not in LISTS or value == "null" or re.match(r"\w+\(", value):
         return []
     if not value.startswith("["):
         return [split_strength(text)[0] for text in _texts(value, is_sweep)]
-    if not is_parsable(argument := quote_argument(argument)):
+    argument = quote_argument(argument)
+    if not is_parsable(argument):
         return []  # Hydra reports it
-    override = OverridesParser.create().parse_override(argument)
+    [override] = parse_overrides([argument])
     items: Any = [] if override.is_sweep_override() else override.value()
     texts = [text for item in map(str, items) for text in ([item] if is_path(item) else item.split("+"))]
     return [text if is_path(text) else split_strength(text.partition("@")[0])[0] for text in texts]

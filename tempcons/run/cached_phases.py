@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, fields, replace
-from functools import cached_property, partial
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +12,9 @@ from tempcons.base.cache import component_key
 from tempcons.base.frames import Frames, Positions
 from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.consistency.added_losses import losses_of_phase
-from tempcons.consistency.driver import Phases
+from tempcons.consistency.additions.sharpness_guard import Guarded
+from tempcons.consistency.additions.start import Start
+from tempcons.consistency.driver import Phases, TrainPhase
 from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.monitoring.curves import replay_curve
 from tempcons.consistency.monitoring.measuring import Measurements
@@ -34,7 +36,7 @@ NOT_IN_KEY = ("recipe", "typical_anchor", "residual_motion")
 
 @dataclass(kw_only=True)
 class CachedPhases(Phases):
-    """Keeps the target and the results of the phases and of the motion step in the run's cache."""
+    """Keeps the results of the phases and of the motion step in the run's cache."""
 
     context: Context
 
@@ -53,51 +55,27 @@ class CachedPhases(Phases):
             **{name: getattr(context, name) for name in shared},
         )
 
-    @property
-    def _video_key(self) -> dict[str, Any]:
-        """The fields that the method can read. The others differ between runs that can share their phases."""
-        names = (field.name for field in fields(EditedVideo) if field.compare)
-        return {"video": {name: getattr(self.video, name) for name in names}}
-
     def key(self, phase: str) -> dict[str, Any]:
         """Return everything that the result of "phase1" or "phase2" depends on, apart from the codes of phase 1."""
         unused = {"phase1": ONLY_PHASE2, "phase2": ONLY_PHASE1}[phase]
         settings = asdict(replace(self.recipe, losses={}))
         return {
-            **self._video_key,
+            "video": _video_key(self.video),
             # With calm codes, phase 2's target follows from its codes.
-            "target": self.target_for(None) if phase == "phase1" else self.target,
+            "target": self.start.phase1_target if phase == "phase1" else self.start.solved_target,
             "recipe": {name: value for name, value in settings.items() if name not in (*unused, *NOT_IN_KEY)},
             "losses": component_key(losses_of_phase(self.recipe, phase)),
             "curve": {"validation": self.metrics_every, "gradients": self.log_gradients},  # cached with the result
             # Other validation pairs change a result only through a callback, so phase=full can reuse phase=both.
             "validated": self.measured if self.trainer.callbacks else None,
-            "trainer": self.trainer_for(phase).cache_key(),
+            "trainer": self.training(phase).trainer.cache_key(),
             "seed": self.seed,
             **self.context.family.cache_key("generator", "perceptual", "flow", "measuring_flow"),
         }
 
-    def solve_target(self, path: Path | None = None) -> Frames:
-        settings = self.recipe.target_solver, self.recipe.target_anchor, self.recipe.target_data
-        return self._frames("target", {**self._video_key, "settings": settings}, super().solve_target)
-
-    def render_calm(self, path: Path | None = None) -> Frames:
-        # The key has what the calm codes are solved from. Their own rounding depends on the number of threads.
-        depends = {name: getattr(self.video, name) for name in ("codes", "generator", "frames", "aligned", "masks")}
-        depends["windows"] = [window.frames for window in self.video.windows]
-        depends["alpha"] = self.recipe.alpha
-        depends |= self.context.family.cache_key("generator")
-        return self._frames("target", depends, super().render_calm)
-
-    def render(self, codes: Tensor, path: Path | None = None) -> Frames:
-        depends = {"codes": codes, "generator": self.video.generator, **self.context.family.cache_key("generator")}
-        return self._frames("target", depends, partial(super().render, codes))
-
-    def _frames(self, stage: str, depends: dict[str, Any], write: Callable[[Path], Frames]) -> Frames:
-        def make(folder: Path) -> None:
-            write(folder / "frames.npy")
-
-        return Frames.open(self.context.cache.get(stage, depends, make) / "frames.npy")
+    @cached_property
+    def start(self) -> Start:
+        return CachedStart(self.video, self.recipe, self.networks, self.context)
 
     def moved(self, frames: Frames, path: Path | None = None) -> tuple[Frames, Tensor]:
         def make(folder: Path) -> None:
@@ -116,40 +94,56 @@ class CachedPhases(Phases):
     def measurements(self) -> Measurements:
         return cached_measurements(self.video, self.context, self.measured)
 
-    def refine_codes(self) -> Rendering:
-        edited = self.video
+    def _trained(self, phase: str, codes: Tensor, train: TrainPhase) -> Guarded:
+        generator = self.video.generator
 
         def make(folder: Path) -> dict[str, Any]:
-            self.fit(module := self.latent_phase(), edited.codes, folder)
-            codes, _, outcome = self.sharp_codes(module, folder / "frames.npy")
-            save_codes(folder / "codes.safetensors", codes)
+            result, outcome = train(folder, folder / "frames.npy")
+            if phase == "phase1":
+                save_codes(folder / "codes.safetensors", result.codes)
+            else:
+                save_generator(folder / "generator.safetensors", result.generator, generator)
             return {"guard": outcome}
 
-        folder = self._cached("phase1", {}, make)
-        codes = saved_codes(folder / "codes.safetensors")
-        frames = Frames.open(folder / "frames.npy")
-        return Rendering(codes=codes, generator=edited.generator, frames=frames, folder=folder)
-
-    def tune_generator(self, codes: Tensor) -> Rendering:
-        base = self.video.generator
-
-        def make(folder: Path) -> dict[str, Any]:
-            self.fit(module := self.generator_phase(), codes, folder)
-            _, outcome = self.sharp_weights(module, codes, folder / "frames.npy")
-            save_generator(folder / "generator.safetensors", module.generator, base)
-            return {"guard": outcome}
-
-        folder = self._cached("phase2", {"codes": codes}, make)
-        generator = saved_generator(folder / "generator.safetensors", base)
-        frames = Frames.open(folder / "frames.npy")
-        return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)
-
-    def _cached(self, phase: str, depends: dict[str, Any], make: Any) -> Path:
-        with logged_stage(f"phase {phase[-1]}", lambda: self.describe_length(phase, folder)):
-            depends = depends | self.key(phase)
-            if self.validates:  # this is a stage of its own, which a run lists also if the phase is cached
+        with logged_stage(f"phase {phase[-1]}", lambda: self.training(phase).describe_length(folder)):
+            depends = {"codes": codes, **self.key(phase)}
+            if self.monitor.validates:  # this is a stage of its own, which a run lists also if the phase is cached
                 _ = self.measurements.direct
             folder: Path = self.context.cache.get(phase, depends, make, resumable=True)
         replay_curve(self.log_id, phase, folder)
-        self.report_guard(phase, self.context.cache.info(folder)["guard"], folder, Frames.open(folder / "frames.npy"))
-        return folder
+        if phase == "phase1":
+            codes = saved_codes(folder / "codes.safetensors")
+        else:
+            generator = saved_generator(folder / "generator.safetensors", generator)
+        result = Rendering(codes=codes, generator=generator, frames=Frames.open(folder / "frames.npy"), folder=folder)
+        return result, self.context.cache.info(folder)["guard"]
+
+
+@dataclass
+class CachedStart(Start):
+    """Keeps the targets in the run's cache."""
+
+    context: Context
+
+    def solve_target(self, path: Path | None = None) -> Frames:
+        settings = self.recipe.target_solver, self.recipe.target_anchor, self.recipe.target_data
+        return self._cached({"video": _video_key(self.video), "settings": settings}, super().solve_target)
+
+    def render_calm(self, path: Path | None = None) -> Frames:
+        # The key has what the calm codes are solved from. Their own rounding depends on the number of threads.
+        depends = {name: getattr(self.video, name) for name in ("codes", "generator", "frames", "aligned", "masks")}
+        depends["windows"] = [window.frames for window in self.video.windows]
+        depends["alpha"] = self.recipe.alpha
+        depends |= self.context.family.cache_key("generator")
+        return self._cached(depends, super().render_calm)
+
+    def _cached(self, depends: dict[str, Any], write: Callable[[Path], Frames]) -> Frames:
+        def make(folder: Path) -> None:
+            write(folder / "frames.npy")
+
+        return Frames.open(self.context.cache.get("target", depends, make) / "frames.npy")
+
+
+def _video_key(video: EditedVideo) -> dict[str, Any]:
+    """Return the fields that the method can read. The others differ between runs that can share their phases."""
+    return {field.name: getattr(video, field.name) for field in fields(EditedVideo) if field.compare}

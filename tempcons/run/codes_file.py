@@ -41,7 +41,8 @@ def read_codes(path: Path) -> Tensor:
                 parts += _arrays(read_file(file))
     except WeightsError as error:
         raise InputError("codes", error.what, error.hint if "pickled" in error.what else REMEDY) from error
-    if len(shapes := sorted({tuple(part.shape) for part in parts})) > 1:
+    shapes = sorted({tuple(part.shape) for part in parts})
+    if len(shapes) > 1:
         raise InputError("codes", f"{path} has codes of the shapes {shapes[0]} and {shapes[1]}", REMEDY)
     if (count := len(parts) * parts[0].numel()) > max(MAX_EXPANDED_VALUES, sum(file.stat().st_size for file in files)):
         raise InputError("codes", f"{path} would expand to {count:,} numbers", "save the codes after .contiguous()")

@@ -16,8 +16,8 @@ from tempcons.base.settings.recipes import choose_domain, plain_values, resolve_
 from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import build_dataclass, settings_of
 from tempcons.compositing.settings import StitchConfig
-from tempcons.consistency.edited_video import Domain
-from tempcons.consistency.settings import PHASES, RECIPE, Recipe, build_recipe, warn_of_unsolved_target
+from tempcons.consistency.settings import RECIPE, Recipe, build_recipe, warn_of_unsolved_target
+from tempcons.consistency.setup.method_settings import MethodSettings, build_method_settings
 from tempcons.editing.config import EditConfig
 from tempcons.editing.editors import AdaptedGenerator
 from tempcons.editing.inversion.interface import Inversion
@@ -28,8 +28,7 @@ from tempcons.faces.lids import WEIGHTS as EYE_LANDMARKS
 from tempcons.faces.masks.person import PERSON_WEIGHTS
 from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
-from tempcons.networks.training.logger_settings import parse_loggers
-from tempcons.networks.training.settings import TrainerConfig, computes_on_gpu
+from tempcons.networks.training.settings import computes_on_gpu
 from tempcons.networks.weights.settings import FACE_RECOGNITION, FamilyConfig
 from tempcons.run.baselines.interface import Baseline
 from tempcons.run.bundled_targets import BUNDLED
@@ -73,48 +72,35 @@ class SweepConfig:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Config:
+class Config(MethodSettings):
     """All settings of a run. The nested settings are documented in their own classes."""
 
-    phase: str  # "direct", "latent" (phase 1), "generator" (phase 2 alone), "both" or "full" (both, and compositing)
-    seed: int
     every_frame: bool  # False: a composited video is made from reference frames only
     # The number of reference frames in a scene for a layer on the mesh, at most 10. None inverts all frames.
     excerpt_frames: int | None
     draft: bool  # a quick preview: the direct edit, without fitting the generator's noise
-    anchor: int | None  # frame id of the anchor; None: the recipe's choice in each scene
-    anchor_window: int | None  # frames that share an anchor; None: all of a scene
     clip: ClipConfig
     align: AlignConfig
     family: FamilyConfig
     inversion: Inversion
     edit: EditConfig
-    domain: Domain  # the domain in which the phases treat the edit, by default its editor's
-    recipe: Recipe  # loss weights, resolved for this edit
     mesh_recipe: Recipe  # the recipe for the reference frames of a layer on the mesh
     compare: Recipe | None = None  # a second recipe to evaluate
     baselines: dict[str, Baseline]  # other methods to evaluate
     stitch: StitchConfig
-    trainer: TrainerConfig
-    logger: list[Component]
     metrics: MetricsConfig
     render: RenderConfig
     output: OutputConfig
     sweep: SweepConfig
     dry_run: bool
-    composed: dict[str, Any]  # the settings as plain values, with the recipes resolved for this edit
     others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
     may_run_own_code: bool = False  # the settings name a class that isn't bundled, or come from a user's folder
 
     def __post_init__(self) -> None:
-        if self.phase not in PHASES:
-            raise ConfigError("config", f"phase = {self.phase!r}", near_names(self.phase, PHASES))
+        super().__post_init__()
         if self.align.face == "all" and self.phase != "full":
             raise ConfigError("config", f"align.face=all with phase={self.phase}", "compositing needs phase=full")
-        if not 0 <= self.seed < 2**32:
-            raise ConfigError("config", f"seed = {self.seed}", f"use a number from 0 to {2**32 - 1}")
         check_number("excerpt_frames", self.excerpt_frames, 2)
-        check_number("anchor_window", self.anchor_window, 2)
         if isinstance(self.inversion, PTI) and any(isinstance(p.editor, AdaptedGenerator) for p in self.edit.parts):
             finding = f"edit={self.edit.name} brings its own generator, inversion=pti tunes another"
             raise ConfigError(
@@ -185,7 +171,7 @@ def parse(config: DictConfig, origin: Origin) -> Config:
         first, *others = (_parse(raw, values, origin) for values in settings_per_person(composed))
     warn_of_edit_with_people(composed)
     if first.renders_every_frame and first.recipe.mapper_init == "calm":
-        warn_of_unsolved_target(origin.overrides)
+        warn_of_unsolved_target(origin.typed_names)
     has_own_code = bool(origin.folders) or any(part.target not in BUNDLED for part in components_in(composed))
     return dataclasses.replace(first, others=tuple(others), may_run_own_code=has_own_code)
 
@@ -197,18 +183,16 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], origin: Origin) -> Con
     edit = parse_edit(composed["edit"], family.name, catalogue)
     domain = choose_domain(raw.get("domain"), edit.domain, origin)
     raw = raw | {"domain": domain, "edit": raw["edit"] | {"recipes": edit.recipes}}
-    recipes, on_mesh = (resolve_recipes(raw, RECIPE, (edit.name, family.name), mesh) for mesh in (False, True))
-    composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], composed, catalogue)}
-    values = {name: value for name, value in composed.items() if name not in CONVERTED}
+    selectors = [edit.name, family.name]
+    composed = composed | {"inversion": with_pivots(composed["inversion"], composed, catalogue)}
+    method = build_method_settings(raw, composed, selectors)
+    values = {name: value for name, value in method.composed.items() if name not in CONVERTED}
+    values |= vars(method)
     values |= {
         "family": family,
         "edit": edit,
-        "domain": composed["domain"]["name"],
-        "recipe": build_recipe(recipes),
-        "mesh_recipe": build_recipe(on_mesh),
+        "mesh_recipe": build_recipe(resolve_recipes(raw, RECIPE, selectors, on_mesh=True)),
         "inversion": Component.from_setting(composed["inversion"], "inversion").build(Inversion),
-        "trainer": TrainerConfig.from_settings(composed["trainer"], composed.get("callbacks") or {}),
-        "logger": parse_loggers(composed.get("logger") or {}),
     }
     if isinstance(values.get("compare"), dict):  # a comparison starts from the run's direct edit of every frame
         values["compare"] = {name: value for name, value in values["compare"].items() if name != "every_frame"}
@@ -216,7 +200,7 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], origin: Origin) -> Con
         from tempcons.run.baselines.methods import parse_baselines  # loads PyTorch
 
         values["baselines"] = parse_baselines(values["baselines"], family.name, edit.name, catalogue)
-    return build_dataclass(Config, {**values, "composed": composed}, "")
+    return build_dataclass(Config, values, "")
 
 
 def with_pivots(

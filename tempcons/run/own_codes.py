@@ -16,6 +16,7 @@ from tempcons.base.frames import to_images
 from tempcons.base.runtime.latest import point_latest
 from tempcons.base.runtime.new_files import check_folder
 from tempcons.base.runtime.stage_log import logged_stage
+from tempcons.base.settings.argument import is_within
 from tempcons.base.settings.components import Component
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.resolve import resolve_settings
@@ -60,8 +61,8 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
         raise ConfigError("config", "a run on your own codes has no dry run", "try it with debug=default instead")
     path = Path(convert_value(str, config.codes, "codes")).expanduser()
     codes = read_codes(path)
-    typed = [override.lstrip("+~").partition("=")[0] for override in origin.overrides]
-    if unused := [name for name in typed if any(f"{name}.".startswith(f"{group}.") for group in UNUSED)]:
+    typed = origin.typed_names
+    if unused := [name for name in typed if is_within(name, *UNUSED)]:
         log.warning("a run on your own codes ignores %s", ", ".join(unused))
     _, composed = _resolved(config, origin, path.stem, is_spatial=False)
     trainer = TrainerConfig.from_settings(composed["trainer"], {})

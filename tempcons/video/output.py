@@ -89,7 +89,8 @@ def editable_planes(clip: Clip, config: RenderConfig) -> Iterator[YuvBuffer] | N
         return None
     video = probe(clip.source, int(clip.frame_ids[-1]))
     decoded = decode_frames(video, clip.frame_ids.tolist())
-    if not is_planar(video, first := next(decoded)) or (video.depth > 8 and not config.keep_depth):
+    first = next(decoded)
+    if not is_planar(video, first) or (video.depth > 8 and not config.keep_depth):
         return None
     return (YuvBuffer(frame, video.colour, video.orientation) for frame in chain([first], decoded))
 

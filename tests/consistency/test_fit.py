@@ -1,5 +1,6 @@
 """Complete fits: reproducibility, resuming after an interruption, several processes, gradient checkpointing."""
 
+import copy
 import logging
 from dataclasses import replace
 from pathlib import Path
@@ -17,7 +18,7 @@ from tempcons.base.cache import make_key
 from tempcons.consistency.edited_video import Domain, Rendering
 from tempcons.consistency.monitoring.curves import CurveRecord, gradient_norms, load_curve
 from tempcons.consistency.monitoring.mask_images import load_masks
-from tempcons.consistency.settings import PhaseSettings
+from tempcons.consistency.settings import PhaseSettings, build_recipe
 from tempcons.errors import ConfigError
 from tempcons.networks.training.callbacks import load_epochs
 from tempcons.networks.training.settings import TrainerConfig
@@ -31,7 +32,7 @@ def run_phase(phase: str, root: Path, trainer: TrainerConfig = CPU, domain: Doma
     kernels = PhaseSettings(1e-3, 3, "cosine", kernel_lr=1e-2)
     recipe = tiny_recipe(**{"phase1": PhaseSettings(0.02, 3), "phase2": kernels} | changes)
     phases = phases_of(tiny_edited(domain), recipe, root / "cache", trainer=trainer, seed=4, metrics_every=1)
-    return phases.refine_codes() if phase == "phase1" else phases.tune_generator(phases.video.codes)
+    return phases.refine_codes() if phase == "phase1" else phases.tune_generator()
 
 
 @pytest.fixture(scope="module")
@@ -118,7 +119,9 @@ def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, finis
         CurveRecord, "on_train_epoch_end", lambda self, trainer, _: epochs.append(trainer.current_epoch)
     )
     with monkeypatch.context() as patch:
-        patch.setattr("tempcons.consistency.driver.render_frames", Mock(side_effect=KeyboardInterrupt))
+        patch.setattr(
+            "tempcons.consistency.additions.sharpness_guard.render_frames", Mock(side_effect=KeyboardInterrupt)
+        )
         with pytest.raises(KeyboardInterrupt):
             run_phase(phase, tmp_path / "stopped")
     resumed = run_phase(phase, tmp_path / "stopped")
@@ -258,3 +261,16 @@ def test_a_users_callbacks_and_trainer_arguments_reach_the_phase(tmp_path, phase
 def test_an_unknown_phase_is_refused(tmp_path):
     with pytest.raises(ConfigError, match="direct, latent, generator, both"):
         phases_of(tiny_edited(), tiny_recipe(), tmp_path).run("phase1")
+
+
+@pytest.mark.parametrize("create", ["latent_phase", "generator_phase"])
+def test_an_own_trainer_gives_the_callback_and_saves_the_recipe_as_plain_values(tmp_path, create):
+    phases = phases_of(tiny_edited(), tiny_recipe(lambda_r=7.0), tmp_path)
+    module = getattr(phases, create)()
+    callback = copy.copy(module.flow_masks)
+    trainer = pl.Trainer(accelerator="cpu", max_steps=1, callbacks=[callback], default_root_dir=tmp_path)
+    trainer.fit(module, phases.pairs(validates=False))
+    assert module.flow_masks is callback
+    assert module.hparams.lambda_r == 7
+    checkpoint = torch.load(trainer.checkpoint_callback.best_model_path, weights_only=True)
+    assert build_recipe(checkpoint["hyper_parameters"]) == phases.recipe

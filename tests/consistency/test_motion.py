@@ -188,15 +188,15 @@ def test_without_the_step_the_moved_frames_are_the_frames(settings, has_source):
 def test_only_a_video_that_can_be_moved_is_calmed_and_a_setting_of_the_unused_target_is_named(caplog):
     source = swaying(SWAY[:3]).images()[..., :96, :144]
     phases = tempcons.prepare_phases(Shifting(), LAGGING[:3], *QUICK, "target_anchor=3", source=source)
-    assert phases.is_calm
-    assert phases.target is None
+    assert phases.start.kind == "calm"
+    assert phases.start.solved_target is None
     assert "target_anchor has no effect" in caplog.text
-    assert phases.target_for(phases.video.codes) is phases.video.frames
+    assert phases.start.phase2_target(phases.video.codes).digest == phases.video.frames.digest
     for fields in {"has_gaps": True}, {"aligned": None}:
         other = replace(phases, video=replace(phases.video, **fields))
-        assert not other.is_calm
-        assert not other.restores_motion
-        assert other.target is not None
+        assert other.start.kind == "solved"
+        assert not other.used_recipe.residual_motion
+        assert other.start.solved_target is not None
 
 
 @pytest.mark.parametrize(

@@ -101,7 +101,7 @@ def phases_on(devices: int, *settings: str) -> Phases:
 )
 def test_devices_divide_a_budgets_steps_but_not_those_that_a_user_sets(devices, settings, steps):
     phases = phases_on(devices, *settings)
-    assert phases.epoch_steps(phases.recipe.phase2) == steps
+    assert phases.training("phase2").epoch_steps == steps
 
 
 def test_only_divided_steps_get_larger_learning_rates():
@@ -144,8 +144,8 @@ def test_the_parent_leaves_the_gpu_to_the_processes_that_train(monkeypatch, tmp_
         module = phases.generator_phase().to(GPU)
         weights = lambda: [w for net in (module, networks.flow, networks.generator) for w in net.parameters()]  # noqa: E731
         monkeypatch.setattr(torch.cuda, "empty_cache", lambda: devices.extend(w.device.type for w in weights()))
-        monkeypatch.setattr("tempcons.consistency.driver.fit", lambda *_, **__: devices.append("fit"))
-        phases.fit(module, phases.video.codes, tmp_path)
+        monkeypatch.setattr("tempcons.consistency.training.fit", lambda *_, **__: devices.append("fit"))
+        phases.fit(module, tmp_path)
     assert set(devices[:-1]) == {"cpu"}
     assert devices[-1] == "fit"
 

@@ -23,7 +23,7 @@ def test_the_released_name_of_the_default_solver_works_as_an_override_and_in_a_f
 
 
 def test_the_paper_has_no_target(tmp_path):
-    assert phases_of(tiny_edited(), tiny_recipe(), tmp_path).target is None
+    assert phases_of(tiny_edited(), tiny_recipe(), tmp_path).start.solved_target is None
     assert not list(tmp_path.iterdir())
 
 
@@ -31,7 +31,7 @@ def test_scenes_are_solved_separately(tmp_path):
     windows = (AnchorWindow(0, range(0, 1)), AnchorWindow(2, range(1, 4)), AnchorWindow(3, range(2, FRAMES)))
     edited = replace(tiny_edited(), windows=windows, scenes=(range(0, 1), range(1, FRAMES)))
     edited = replace(edited, aligned=Frames(np.repeat(edited.aligned.array[:1], FRAMES, axis=0)))  # nothing moves
-    target = phases_of(edited, tiny_recipe(lambda_target=1.0), tmp_path).target
+    target = phases_of(edited, tiny_recipe(lambda_target=1.0), tmp_path).start.solved_target
     assert target is not None
     assert (len(target), target.size) == (FRAMES, (SIZE, SIZE))
     direct = edited.frames.images()
@@ -57,7 +57,7 @@ def solved_target(folder, **settings) -> tuple[torch.Tensor, torch.Tensor]:
     source, edit = map(Frames, drifting_texture())
     edited = replace(tiny_edited(), frames=edit, aligned=source)
     recipe = tiny_recipe(lambda_target=1.0, **settings)
-    return phases_of(edited, recipe, folder).target.images(), edit.images()
+    return phases_of(edited, recipe, folder).start.solved_target.images(), edit.images()
 
 
 def brightness_flicker(video: torch.Tensor) -> float:

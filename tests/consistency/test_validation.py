@@ -95,7 +95,7 @@ def test_the_curve_shows_what_the_guard_undoes_also_from_the_cache(tmp_path, mon
     def guard(render, direct, minimum):
         return render(share), sharpness_guard.GuardOutcome(share=share, trained=0.8, kept=0.9)
 
-    monkeypatch.setattr("tempcons.consistency.driver.last_sharp_state", guard)
+    monkeypatch.setattr(sharpness_guard, "last_sharp_state", guard)
     for _ in range(2):
         with RunLog([], tmp_path, {}) as log:
             phases = phases_of(

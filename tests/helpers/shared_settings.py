@@ -134,4 +134,6 @@ def _inputs_of_recipes(raw, names, selectors, on_mesh) -> str | None:
 
 def share_recipes(patch: pytest.MonkeyPatch) -> None:
     """Resolve a recipe once for all runs that differ only in sections which it doesn't refer to, such as the clip."""
-    patch.setattr("tempcons.run.config.resolve_recipes", remembered(resolve_recipes, _inputs_of_recipes))
+    resolve_once = remembered(resolve_recipes, _inputs_of_recipes)
+    for module in ("run.config", "consistency.setup.method_settings"):
+        patch.setattr(f"tempcons.{module}.resolve_recipes", resolve_once)

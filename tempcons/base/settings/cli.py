@@ -10,6 +10,7 @@ from omegaconf import DictConfig
 from omegaconf.errors import ConfigAttributeError, ConfigKeyError
 
 from tempcons.base.runtime.exit_codes import exit_on_error
+from tempcons.base.settings.argument import Argument, setting_name
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.folders import CONF, DIRECTORY_FLAGS, folders_in
 from tempcons.base.settings.hydra_internals import compose_privately
@@ -50,10 +51,10 @@ def explain_settings() -> Iterator[None]:
 def _explain(error: HydraException) -> ConfigError:
     cause = error.__cause__
     if isinstance(error, OverrideParseException):
-        name, equals, value = error.override.partition("=")
+        argument = Argument.parse(error.override)
         hint = "settings are NAME=VALUE, such as clip.path=talk.mp4"
-        if equals:
-            quoted = for_shell(name, value)
+        if argument.equals:
+            quoted = for_shell(argument.key, argument.value)
             hint = f"Hydra interprets commas, brackets and quotes; quote the value: {quoted}"
         return ConfigError("config", f"can't read {error.override}", hint)
     if isinstance(error, MissingConfigException) and error.options:
@@ -87,9 +88,9 @@ def suggest_setting(name: str, siblings: Iterable[str]) -> str:
 
 def check_values(arguments: Sequence[str]) -> None:
     """Raise ConfigError for an override without a value, as an unset shell variable leaves it."""
-    for argument in arguments:
-        name, _, value = argument.partition("=")
-        if argument.endswith("=") or (value == "null" and (CONF / name).is_dir()):
+    for argument in map(Argument.parse, arguments):
+        is_null_group = argument.value == "null" and (CONF / argument.key).is_dir()
+        if str(argument).endswith("=") or is_null_group:
             raise ConfigError("config", f"{argument} has no value", "write NAME=VALUE without spaces, or leave it out")
 
 
@@ -101,5 +102,5 @@ def compose_overrides(overrides: Sequence[str], with_hydra: bool = False) -> Dic
 
 def without_directory_flags(arguments: Sequence[str]) -> list[str]:
     """Replace ``--config-dir=FOLDER``, which only Hydra's command line has, by the override with the same effect."""
-    overrides = [argument for argument in arguments if argument.partition("=")[0] not in DIRECTORY_FLAGS]
+    overrides = [argument for argument in arguments if setting_name(argument) not in DIRECTORY_FLAGS]
     return overrides if overrides == list(arguments) else [*overrides, *Catalogue(folders_in(arguments)).search_path]

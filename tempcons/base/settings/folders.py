@@ -10,6 +10,8 @@ from pathlib import Path
 
 import yaml
 
+from tempcons.base.settings.argument import key_value_pairs
+
 # conf/ is inside an installed package, and next to the package in a checkout.
 PACKAGE = Path(__file__).parents[2]
 CONF = next(parent / "conf" for parent in (PACKAGE, PACKAGE.parent) if (parent / "conf").is_dir())
@@ -30,7 +32,7 @@ def folder_of(source: str) -> Path | None:
 def folders_in(arguments: Sequence[str]) -> tuple[Path, ...]:
     """Return the folders that ``--config-dir`` and ``hydra.searchpath`` name on a command line."""
     sources = [value for flag, value in pairwise(arguments) if flag in DIRECTORY_FLAGS]
-    for name, _, value in (argument.partition("=") for argument in arguments):
+    for name, value in key_value_pairs(arguments):
         if name in DIRECTORY_FLAGS:
             sources.append(value)
         elif name.lstrip("+") == "hydra.searchpath":

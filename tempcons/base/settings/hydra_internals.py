@@ -22,6 +22,7 @@ from hydra.core.config_search_path import SearchPathQuery
 from hydra.core.config_store import ConfigStore
 from hydra.core.global_hydra import GlobalHydra
 from hydra.core.override_parser.overrides_parser import OverridesParser
+from hydra.core.override_parser.types import Override
 from hydra.core.plugins import Plugins
 from hydra.core.singleton import Singleton
 from hydra.plugins.config_source import ConfigResult
@@ -119,6 +120,11 @@ def read_sources(
                 loaded: Any = loader.repository.load_config(name)
                 files.append((name, default.package or "", OmegaConf.to_container(loaded.config)))
     return files, [(item.key_or_group, item.value()) for item in plan.config_overrides if not item.is_delete()]
+
+
+def parse_overrides(arguments: Sequence[str]) -> list[Override]:
+    """Parse overrides in Hydra's grammar; HydraException for a malformed one. Hydra documents no function for it."""
+    return OverridesParser.create().parse_overrides(list(arguments))
 
 
 def expand_jobs(arguments: Sequence[str], search_path: Sequence[str] = ()) -> list[tuple[str, ...]]:

@@ -4,10 +4,10 @@ import re
 import sys
 import warnings
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from itertools import product
 from typing import Any
 
 from tempcons.base.settings import old_names as old
+from tempcons.base.settings.argument import Argument, is_within
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import TARGET
 from tempcons.base.settings.folders import folders_in
@@ -15,15 +15,16 @@ from tempcons.errors import ConfigError, near_names
 
 # A whole value, and not a word of a text prompt or of a path.
 ONE_CHOICE = r"(?:(?<![\w ./\\-])|(?<=, ))\w+(?![\w ./\\-])"
-OVERRIDE = re.compile(r"(?P<prefix>[+~]*)(?P<name>[^=]*)(?P<value>.*)", re.DOTALL)
-CHOOSES_INVERSION = re.compile(r"\+*(inversion|inversion\._target_|family|experiment|local)=")
+CHOOSE_INVERSION = ("inversion", f"inversion.{TARGET}", "family", "experiment", "local")
+PIVOTAL = "inversion.pivotal."
+DROPPED = Argument.parse("")
 OUR_TARGETS = {*old.EDITORS.values(), *old.INVERSIONS.values(), *old.FLOWS.values()}
 FLOW_SETTINGS = ("flow", "measuring_flow", "second_flow")
 
 
 def is_gone(name: str) -> bool:
     """Whether a setting no longer has an effect."""
-    return any(_is_within(name, key) for key in old.GONE)
+    return is_within(name, *old.GONE)
 
 
 def renew(arguments: Iterable[str], flags: Sequence[str] = ()) -> list[str]:
@@ -31,63 +32,71 @@ def renew(arguments: Iterable[str], flags: Sequence[str] = ()) -> list[str]:
 
     A key that no file has any more gets ``++``, so that it reaches :func:`migrate`, which sees what was composed.
     """
-    typed = list(arguments)
+    typed = [Argument.parse(text) for text in arguments]
     renamed = list(map(_renamed, typed))
-    sets_pivotal = any(re.match(r"\+*inversion\.pivotal\.", argument) for argument in renamed)
-    if sets_pivotal and _inverts_jointly([*renamed, *flags]):
+    sets_pivotal = any(argument.name.startswith(PIVOTAL) for argument in renamed)
+    if sets_pivotal and _inverts_jointly([*renamed, *map(Argument.parse, flags)]):
         renamed = list(map(_as_learned_noise, renamed))
+    current = []
     for before, after in zip(typed, renamed, strict=True):
         if after != before:
-            _tell(f"{before} is {after} now" if after else f"{before} is ignored now")
-    return [f"++{argument.lstrip('+')}" if _is_former_key(argument) else argument for argument in renamed if argument]
+            _tell(f"{before} is ignored now" if after == DROPPED else f"{before} is {after} now")
+        if _is_former_key(after):
+            after = after._replace(prefix="++")
+        if after != DROPPED:
+            current.append(str(after))
+    return current
 
 
-def _renamed(argument: str) -> str:
-    prefix, name, value = OVERRIDE.fullmatch(old.ARGUMENTS.get(argument, argument)).groups()  # type: ignore[union-attr]
+def _renamed(argument: Argument) -> Argument:
+    if str(argument) in old.ARGUMENTS:
+        argument = Argument.parse(old.ARGUMENTS[str(argument)])
+    prefix, name, equals, value = argument
     for key, new in old.SETTINGS.items():
-        if _is_within(name, key):
-            prefix = "++" if "+" in prefix else prefix
-            name = new + name[len(key) :]  # it may exist now
+        if is_within(name, key):
+            name = new + name.removeprefix(key)
+            if "+" in prefix:  # the setting may exist now
+                prefix = "++"
     if prefix == "~" and (is_gone(name) or _is_table_entry(name)):
-        return ""
+        return DROPPED
     choices = old.CHOICES.get(name.removesuffix(".stack"), {})
-    return prefix + name + re.sub(ONE_CHOICE, lambda word: choices.get(word[0], word[0]), value)
+    value = re.sub(ONE_CHOICE, lambda word: choices.get(word[0], word[0]), value)
+    return Argument(prefix, name, equals, value)
 
 
-def _inverts_jointly(arguments: Sequence[str]) -> bool:
+def _inverts_jointly(arguments: Sequence[Argument]) -> bool:
     """Whether the arguments compose the joint inversion, in every job of a sweep."""
     from hydra.errors import HydraException
 
-    from tempcons.base.settings.hydra_internals import compose_privately
+    from tempcons.base.settings.hydra_internals import compose_privately, expand_jobs
 
-    chosen = [argument.partition("=") for argument in arguments if CHOOSES_INVERSION.match(argument)]
-    jobs = product(*([f"{name}={value}" for value in re.split(r",(?![^[]*\])", values)] for name, _, values in chosen))
-    search_path = Catalogue(folders_in(arguments)).search_path
+    chosen = [str(argument) for argument in arguments if argument.name in CHOOSE_INVERSION]
+    search_path = Catalogue(folders_in(list(map(str, arguments)))).search_path
     try:
-        inversions = (compose_privately("config", [*search_path, *job]).inversion for job in jobs)
+        inversions = (compose_privately("config", [*search_path, *job]).inversion for job in expand_jobs(chosen))
         return all("noise" in inversion and inversion.get(TARGET) != old.INVERSIONS["pti"] for inversion in inversions)
     except HydraException:  # the run reports it
         return False
 
 
-def _as_learned_noise(argument: str) -> str:
-    if match := re.fullmatch(r"(\+*)inversion\.pivotal\.(\w+)(=.*)", argument):
-        name = old.LEARNED_NOISE.get(match[2])
-        return f"{match[1] and '++'}inversion.noise.{name}{match[3]}" if name else ""
-    return argument
+def _as_learned_noise(argument: Argument) -> Argument:
+    if not argument.name.startswith(PIVOTAL) or not argument.equals:
+        return argument
+    name = old.LEARNED_NOISE.get(argument.name.removeprefix(PIVOTAL))
+    if name is None:
+        return DROPPED
+    return argument._replace(prefix="++" if argument.prefix else "", name=f"inversion.noise.{name}")
 
 
-def _is_former_key(argument: str) -> bool:
-    name, equals, _ = argument.lstrip("+").partition("=")
-    return bool(equals) and (name in old.KEYS or name in old.FORMER_KEYS or is_gone(name) or _is_table_entry(name))
+def _is_former_key(argument: Argument) -> bool:
+    if not argument.equals or argument.prefix == "~":
+        return False
+    name = argument.name
+    return name in old.KEYS or name in old.FORMER_KEYS or is_gone(name) or _is_table_entry(name)
 
 
 def _is_table_entry(name: str) -> bool:
     return name.removeprefix("compare.").rpartition(".")[0] in old.TABLES
-
-
-def _is_within(name: str, key: str) -> bool:
-    return name == key or name.startswith(f"{key}.")
 
 
 def migrate(values: dict[str, Any]) -> dict[str, Any]:
@@ -104,7 +113,8 @@ def migrate(values: dict[str, Any]) -> dict[str, Any]:
         bundled = Catalogue().listing("family")["ffhq"]
         family |= {name: family.get(name, bundled[name]) for name in ("needs_gpu", "recipes")}
     for name in FLOW_SETTINGS:
-        if isinstance(flow := family.get(name), dict) and ("kind" in flow or TARGET not in flow):
+        flow = family.get(name)
+        if isinstance(flow, dict) and ("kind" in flow or TARGET not in flow):
             family[name] = _with_target({"kind": "dis"} | flow, old.FLOWS, f"family.{name}")
             family[name] |= {} if flow.get("kind", "").startswith("raft") else {"weights": None, "updates": None}
     if was_joint:
@@ -161,7 +171,8 @@ def _is_ours(values: dict[str, Any]) -> bool:
 
 
 def _with_target(values: dict[str, Any], targets: dict[str, str], where: str) -> dict[str, Any]:
-    if str(kind := values["kind"]) not in targets:
+    kind = values["kind"]
+    if str(kind) not in targets:
         hint = f"{near_names(str(kind), targets)}; {where}.{TARGET} names a class of your own"
         raise ConfigError("config", f"{where}.kind = {kind!r}", hint)
     return {name: value for name, value in values.items() if name != "kind"} | {TARGET: targets[kind]}

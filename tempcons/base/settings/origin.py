@@ -11,7 +11,7 @@ from omegaconf import OmegaConf
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import TARGET, components_in
 from tempcons.base.settings.folders import CONF, folder_of, folders_in
-from tempcons.base.settings.hydra_internals import read_sources
+from tempcons.base.settings.hydra_internals import parse_overrides, read_sources
 
 Values = dict[str, Any]
 COMMAND_LINE = ""  # takes the place of a file's name
@@ -39,6 +39,11 @@ class Origin:
         own = tuple(folder for folder in folders if folder != CONF.resolve())
         overrides: Any = OmegaConf.to_container(hydra.overrides.task)  # unresolved
         return cls(tuple(overrides), own, folders[0] / hydra.job.config_name)
+
+    @cached_property
+    def typed_names(self) -> list[str]:
+        """The settings and groups that the command line names."""
+        return [override.key_or_group for override in parse_overrides(self.overrides)]
 
     @cached_property
     def sources(self) -> list[tuple[str, Values]]:

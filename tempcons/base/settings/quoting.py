@@ -8,6 +8,8 @@ from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.core.override_parser.types import Quote, QuotedString
 from hydra.errors import HydraException
 
+from tempcons.base.settings.argument import Argument
+
 # Settings that name a user's file or folder.
 FILES = ("clip.path", "align.landmarks_path", "edit.file", "edit.examples", "family.generator", "codes")
 TEXTS = ("edit.source", "edit.target")
@@ -22,14 +24,14 @@ def quoted(value: str) -> str:
 
 def quote_argument(argument: str, is_sweep: bool = False) -> str:
     """Quote the value of ``NAME=VALUE`` if it is a file name or a text prompt that Hydra would misread."""
-    name, _, value = argument.partition("=")
-    if name in LISTS and (listed := re.fullmatch(r"\[([^][]+)\]", value)) and not is_parsable(argument):
+    prefix, name, _, value = Argument.parse(argument)
+    if not prefix and name in LISTS and (listed := re.fullmatch(r"\[([^][]+)\]", value)) and not is_parsable(argument):
         return f"{name}=[{','.join(quoted(text.strip()) for text in listed[1].split(','))}]"
-    if not value or name.lstrip("+") not in FILES + TEXTS:
+    if not value or name not in FILES + TEXTS:
         return argument
-    to_quote = _files_to_quote if name.lstrip("+") in FILES else _prompts_to_quote
+    to_quote = _files_to_quote if name in FILES else _prompts_to_quote
     values = to_quote(argument, value, is_sweep)
-    return f"{name}={','.join(map(quoted, values))}" if values else argument
+    return f"{prefix}{name}={','.join(map(quoted, values))}" if values else argument
 
 
 def for_shell(name: str, value: str) -> str:

@@ -51,11 +51,17 @@ def resolve_recipes(
     domain = merged(raw["domain"], raw["domain"].get("mesh") or {}) if on_mesh else raw["domain"]
     selectors = [*selectors, *(["mesh"] if on_mesh else []), domain["name"]]
     chosen = without_tables({name: raw[name] for name in names if name in raw}, selectors, PHASE_SECTIONS)
-    for section in (chosen.get(name) for name in PHASE_SECTIONS):
-        if isinstance(section, dict) and isinstance(section.get("steps"), int):  # the user's number, not the budget's
-            section |= {name: off for name, off in ADAPTING_STEPS.items() if "budget." in str(section.get(name))}
     if isinstance(raw.get("compare"), dict):
         chosen["compare"] = without_tables(raw["compare"], selectors, PHASE_SECTIONS)
     chosen["domain"] = domain
     values = plain_values(OmegaConf.create(raw | chosen), throw_on_missing=False)
+    if fixed := [name for name in PHASE_SECTIONS if _has_own_steps(chosen.get(name))]:
+        plain_budget = raw["budget"] | ADAPTING_STEPS
+        unadapted = OmegaConf.create(raw | chosen | {"budget": plain_budget})
+        values |= {name: plain_values(unadapted[name], throw_on_missing=False) for name in fixed}
     return {name: values[name] for name in chosen}
+
+
+def _has_own_steps(section: Any) -> bool:
+    """Whether a phase's unresolved steps are a number. That is the user's, so the budget must not adapt it."""
+    return isinstance(section, dict) and isinstance(section.get("steps"), int)

@@ -31,7 +31,8 @@ def resolve_settings(
         if name not in known:
             raise ConfigError("config", f"no setting {name}", suggest_setting(str(name), known))
     for group in ("losses", "callbacks"):
-        if not isinstance(entries := composed.get(group) or {}, dict):  # Hydra found no folder of that name
+        entries = composed.get(group) or {}
+        if not isinstance(entries, dict):  # Hydra found no folder of that name
             hint = f"add --config-dir=FOLDER with {group}/NAME.yaml, or set +{group}.NAME.{TARGET}=MODULE.CLASS"
             raise ConfigError("config", f"no {group} named {entries!r}", hint)
         if TARGET in entries:
@@ -54,7 +55,9 @@ def settings_of_run(config: DictConfig, origin: Origin, on_gpu: bool) -> dict[st
         raise ConfigError("config", f"budget = {budget!r}", near_names(str(budget), Catalogue().names("budget")))
     raw["budget"] = origin.in_place_of_auto("budget", "thorough" if on_gpu else "standard") or budget
     for where, old, left_over in origin.replaced_targets():
-        if isinstance(new := (section := section_of(raw, where)).get(TARGET), str):
+        section = section_of(raw, where)
+        new = section.get(TARGET)
+        if isinstance(new, str):
             make_importable((old, new), origin.folders)
             replaced = Component({TARGET: TARGETS.get(old, old)}, where)
             chosen = Component({TARGET: TARGETS.get(new, new)}, where)

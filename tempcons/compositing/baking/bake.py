@@ -10,7 +10,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, resized, sample
+from tempcons.base.arrays import blur, masked_blur, resized, sample
 from tempcons.compositing.effect_settings.surface import SurfaceConfig, SurfaceRegion
 from tempcons.compositing.image_ops import gray, is_monochrome, ramp
 from tempcons.compositing.layers.displacement import fit_displacement
@@ -145,9 +145,9 @@ def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geome
     # The change must not brighten shadows either, or hair that the parser missed.
     is_shadow = ramp(np.median(brightness[regions.upper_face]) - brightness, SHADOW_RAMP)
     reliable *= 1 - is_shadow * ramp(gray(change), (0, SHADOW_RAMP[0]))
-    local_mean = _masked_blur(change, reliable, 8)
+    local_mean = masked_blur(change, reliable, 8, fade=0.02)
     change = local_mean + (1.6 * reliable).clip(0, 1)[..., None] * (change - local_mean)
-    lips = _masked_blur(np.log(new / old), cv2.erode(regions.lips, np.ones((3, 3))), 16)
+    lips = masked_blur(np.log(new / old), cv2.erode(regions.lips, np.ones((3, 3))), 16, fade=0.02)
     change += regions.lips[..., None] * (lips - change)
     return UnwrappedView(change, old / blur(old, LIGHT_BLUR), visibility[..., None])
 
@@ -158,11 +158,6 @@ def _hair_mask(image: np.ndarray, points: np.ndarray) -> np.ndarray:
     crop = resized(head_crop(image.clip(0, 255).astype(np.uint8), quad), (MASK_PX, MASK_PX), sharp=True)
     hair = cv2.dilate(opacity(2 * Masks(*cv2.split(parse(load_parser(), crop))).hair), np.ones((5, 5)))
     return _unwrap(hair, mesh_in_crop(points, quad, MASK_PX)).clip(0, 1)
-
-
-def _masked_blur(image: np.ndarray, mask: np.ndarray, sigma: float) -> np.ndarray:
-    """Compute the local mean of an image (N, N, 3) within a mask (N, N); it is 0 far from the mask."""
-    return blur(image * mask[..., None], sigma) / (blur(mask, sigma)[..., None] + 0.02)
 
 
 def _blend_views(views: list[UnwrappedView], quality: np.ndarray) -> tuple[np.ndarray, np.ndarray]:

@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, pixel_grid
-from tempcons.compositing.image_ops import gray, ramp, weighted_mean
+from tempcons.base.arrays import blur, mean_within, pixel_grid
+from tempcons.compositing.image_ops import gray, ramp
 from tempcons.compositing.layers.dye import DyeLayer
 from tempcons.compositing.light import estimate_light
 from tempcons.compositing.viewport import Viewport
@@ -72,4 +72,4 @@ def iris_centre(brightness: np.ndarray, contour: np.ndarray, scale: float) -> np
     matt = np.minimum(brightness, blur(brightness, 0.03 * scale))
     darkness = blur(inside * (np.average(matt, weights=inside) - matt), IRIS_RADIUS * scale / 2).clip(0) ** 4
     grid = pixel_grid(brightness.shape)
-    return weighted_mean(grid, inside * (darkness + 1e-12))
+    return mean_within(grid, inside * (darkness + 1e-12))

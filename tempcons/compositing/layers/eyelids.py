@@ -5,8 +5,8 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, pixel_grid, sample
-from tempcons.compositing.image_ops import gray, ramp, weighted_mean
+from tempcons.base.arrays import blur, mean_within, pixel_grid, sample
+from tempcons.compositing.image_ops import gray, ramp
 from tempcons.compositing.layer import Layer, Order
 from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport
@@ -66,7 +66,7 @@ def _lower_lid(head: Head, frame: FrameBuffer, contour: np.ndarray, amount: floa
 
     skin = 1 - ramp(blur(fill_polygon(points, view.size), 0.05 * scale), (0.02, 0.15))
     skin *= ((y > top) * (gray(source) + DARK) ** 2).astype(np.float32)  # brows and shadows count little
-    tone = weighted_mean(source, skin + 1e-6).astype(np.float32)
+    tone = mean_within(source, skin + 1e-6).astype(np.float32)
     dome = inside * ramp(drop, (0.0, 0.08)) * np.sin(np.pi * ((y - top) / (edge - top)).clip(0, 1)) ** 1.5
     lid += (FLATTENING * dome)[..., None].astype(np.float32) * (tone - lid)
     lid *= 1 - (LASH_DARKNESS * amount * inside * np.exp(-(((y - edge + LASH_LINE) / LASH_LINE) ** 2) / 2))[..., None]

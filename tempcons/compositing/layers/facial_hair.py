@@ -71,7 +71,8 @@ def natural_colour(head: Head, frame: FrameBuffer) -> np.ndarray:
     # Skin shows between the hairs, especially in the brows. So only the darkest brow pixels are used, and their mean is
     # darkened further.
     for mask, percentile, factor in ((hair, 95, 1.0), (brows, 25, 0.6)):
-        if len(pixels := crop[mask]):
+        pixels = crop[mask]
+        if len(pixels):
             colours.append(factor * pixels[gray(pixels) <= np.percentile(gray(pixels), percentile)].mean(0))
             weights.append(np.sqrt(area(mask)))
     # Natural hair has red >= green >= blue. Enforce that order, so that a beard doesn't copy dyed hair.

@@ -12,8 +12,8 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, pixel_grid
-from tempcons.compositing.image_ops import disc, fill_holes, ramp, weighted_mean
+from tempcons.base.arrays import blur, mean_within, pixel_grid
+from tempcons.compositing.image_ops import disc, fill_holes, ramp
 from tempcons.compositing.layer import Layer, Order
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import MASK_PX, Head
@@ -63,7 +63,7 @@ class ScalpBackground(Layer):
     def fitted_to(self, head: Head, frame: FrameBuffer) -> ScalpBackground:
         """Measure the colour of the hair in a frame of the source."""
         crop = HeadImage.around(frame, head.points).mask_crop(head.quad)
-        return ScalpBackground(weighted_mean(crop, head.masks.hair**8 + 1e-12) / head.light)
+        return ScalpBackground(mean_within(crop, head.masks.hair**8 + 1e-12) / head.light)
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Clean the scalp and the background around a head in its frame, with opacity ``amount`` in [0, 1]."""

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur
-from tempcons.compositing.image_ops import gray, mean_within, ramp
+from tempcons.base.arrays import blur, mean_within
+from tempcons.compositing.image_ops import gray, ramp
 from tempcons.compositing.layer import Layer, Order
 from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport

@@ -9,8 +9,8 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, masked_blur
-from tempcons.compositing.image_ops import disc, gray, mean_within, ramp
+from tempcons.base.arrays import blur, masked_blur, mean_within
+from tempcons.compositing.image_ops import disc, gray, ramp
 from tempcons.compositing.layer import FLAG, STRENGTH, Layer, Order
 from tempcons.compositing.layers.smooth_skin import ABOVE_BEARD, beard_area, points_with_forehead
 from tempcons.compositing.layers.surface import DARK

@@ -16,7 +16,10 @@ ERROR_SIGMA_PX = 2.0  # both errors are averaged over this area
 
 def real_change(a: np.ndarray, b: np.ndarray, flow: np.ndarray | None = None) -> np.ndarray:
     """Return the squared change (h, w) between two frames along their flow, which is 1 at ``REAL_CHANGE``."""
-    return energy((a - warp(b, fine_flow(a, b) if flow is None else flow, sharp=True)) / REAL_CHANGE)
+    if flow is None:
+        flow = fine_flow(a, b)
+    difference = a - warp(b, flow, sharp=True)
+    return energy(difference / REAL_CHANGE)
 
 
 @dataclass(frozen=True)

@@ -20,7 +20,6 @@ from tempcons.networks.training.typical_codes import WhitenedLatentSpace
 COMPONENTS = 16  # principal components in the input
 HIDDEN_UNITS = 64
 GRADIENT_HISTORY = 128  # gradients that the preconditioner stores
-WARM_UP = 8  # steps until the preconditioner has seen enough gradients
 STEP_SIZE = 0.15  # how far one pair moves its residuals at a learning rate of 1, in standard deviations of W
 TUNED_ROWS = 8
 STEP_VALUES = TUNED_ROWS * 512  # STEP_SIZE holds for residuals with this many values; fewer values move further
@@ -43,6 +42,8 @@ class MotionMapper(nn.Module):
         start: (T, L, D) changes of the codes that the untrained MLP gives; None for none.
         unit: bounds the residuals (:mod:`.step_size`); None leaves them unbounded.
     """
+
+    warm_up_steps = 8  # until the preconditioner has seen enough gradients
 
     def __init__(
         self,
@@ -73,7 +74,8 @@ class MotionMapper(nn.Module):
         with torch.autocast(codes.device.type, enabled=False):
             centred = (codes - self.mean).flatten(1)
             scores = F.pad(centred @ self.axes, (0, 1), value=0.5)
-            whitened_residual = torch.tensordot(F.normalize((scores @ self.hidden).tanh()), self.output, dims=1)
+            activations = F.normalize((scores @ self.hidden).tanh())
+            whitened_residual = torch.tensordot(activations, self.output, dims=1)
             residual = self.gain * self.preconditioner(whitened_residual) @ self.typical.axes.T
             residual = F.pad(residual, (0, 0, 0, len(self.mean) - residual.shape[1]))
             if self.start is not None:

@@ -25,7 +25,8 @@ from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.solver.pixels import finest_detail, weighted
 
 SOLVED_PX = 256  # larger frames are reduced to this longer side, and keep their own finer detail
-BLOCK, LOOK_AHEAD = 48, 40  # frames that are solved at once, and further ones at which the backward pass starts
+BLOCK = 48  # frames that are solved at once
+LOOK_AHEAD = 40  # further frames, at which the backward pass starts
 MAX_MEMORY = 0.93  # with more, the frames beyond LOOK_AHEAD would be missed
 # OpenCV's bicubic filter amplifies coarse detail and its bilinear filter damps it. Either would add up over the frames.
 BILINEAR_SHARE = 0.6
@@ -108,13 +109,15 @@ class RegisteredMean:
         futures: list[Mean | None] = [None]
         for later in frames[:0:-1]:
             assert later.to_previous is not None
-            future = Mean.of(later.colours).joined(futures[0]).carried(later.to_previous.reversed(), self.memory)
+            from_later_on = Mean.of(later.colours).joined(futures[0])
+            future = from_later_on.carried(later.to_previous.reversed(), self.memory)
             futures = [future, *futures[: BLOCK - 1]]
         return futures
 
     def _linked(self, position: int, scene: range) -> LinkedFrame:
         mean = Mean.of(self.frame(position).edit)
-        for window, share in self.edited.window_shares(position).items() if self.anchor_weight else ():
+        shares = self.edited.window_shares(position) if self.anchor_weight else {}
+        for window, share in shares.items():
             anchor = Mean.of(self.frame(window.anchor).edit)
             link = self._link(position, window.anchor)
             mean = mean.joined(anchor.carried(link, share * self.anchor_weight))

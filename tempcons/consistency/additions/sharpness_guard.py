@@ -3,12 +3,21 @@
 A warp resamples, so even a perfect video has an error along its flow, and blur lowers that error.
 """
 
+import copy
 import logging
 from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
 from typing import TypedDict
 
+import torch
+from torch import Tensor
+
 from tempcons.base.frames import Frames
+from tempcons.consistency.edited_video import Rendering
 from tempcons.consistency.metrics.quality import sharpness
+from tempcons.networks.image_generator import ImageGenerator
+from tempcons.networks.render import render_frames
 
 log = logging.getLogger(__name__)
 
@@ -22,6 +31,42 @@ class GuardOutcome(TypedDict):
     share: float  # the fraction of the phase's change that is kept
     trained: float  # the sharpness with the whole change
     kept: float  # the sharpness with the kept fraction
+
+
+Guarded = tuple[Rendering, GuardOutcome]
+
+
+@dataclass(frozen=True)
+class SharpnessGuard:
+    """Keeps as much of a phase's change as the least sharpness allows."""
+
+    direct: Rendering  # the direct edit
+    minimum: float  # the least sharpness, relative to the direct edit's
+    device: torch.device
+    path: Path | None  # the file for the result's frames; None keeps them in memory
+
+    def sharp_codes(self, refined: Tensor) -> Guarded:
+        """Return the result of phase 1, given its refined codes (T, ...)."""
+        generator = self.direct.generator
+
+        def render(share: float) -> Frames:
+            return render_frames(generator, self.direct.codes.lerp(refined, share), self.path, self.device)
+
+        frames, outcome = last_sharp_state(render, self.direct.frames, self.minimum)
+        codes = self.direct.codes.lerp(refined, outcome["share"])
+        return Rendering(codes=codes, generator=generator, frames=frames), outcome
+
+    def sharp_weights(self, tuned: ImageGenerator, undo: Callable[[float], None], codes: Tensor) -> Guarded:
+        """Return the result of phase 2 on its codes (T, ...). ``undo`` takes back a fraction of the tuning."""
+        trained = copy.deepcopy(tuned.state_dict())
+
+        def render(share: float) -> Frames:
+            tuned.load_state_dict(trained)
+            undo(1 - share)
+            return render_frames(tuned, codes, self.path, self.device)
+
+        frames, outcome = last_sharp_state(render, self.direct.frames, self.minimum)
+        return Rendering(codes=codes, generator=tuned.requires_grad_(False), frames=frames), outcome
 
 
 def last_sharp_state(render: Callable[[float], Frames], direct: Frames, minimum: float) -> tuple[Frames, GuardOutcome]:

@@ -53,9 +53,12 @@ def calm_residuals(edited: EditedVideo) -> Tensor:
         keep = outside + CALM_PART_WEIGHT * inside + CALM_RIDGE * variance * eye
         # The mix M minimises tr((M - I) keep (M - I)^T) + tr(M^T cost M outside). With these two bases, every entry
         # of M can be solved by itself.
-        costs, modes = torch.linalg.eigh(CALM * eye.diff(dim=0).T @ eye.diff(dim=0) + TO_MEAN * eye)
+        steps = eye.diff(dim=0)
+        cost = CALM * steps.T @ steps + TO_MEAN * eye
+        costs, modes = torch.linalg.eigh(cost)
         visible, patterns = map(torch.from_numpy, scipy.linalg.eigh(outside.numpy(), keep.numpy()))
-        return modes @ (modes.T @ keep @ patterns / (1 + costs[:, None] * visible)) @ patterns.T - eye
+        entries = modes.T @ keep @ patterns / (1 + costs[:, None] * visible)
+        return modes @ entries @ patterns.T - eye
 
     return _mixed_residuals(edited, mix_of)
 
@@ -86,7 +89,9 @@ def _mixed_residuals(edited: EditedVideo, mix_of: Callable[[range], Tensor]) -> 
     """Return the residuals (T, ...), given the mix (N, N) of a window's N frames. Overlaps are cross-faded."""
     residuals = torch.zeros_like(edited.codes)
     change = spatial_change if edited.codes.ndim == 4 else mixed_change
-    for window in (window for window in edited.windows if len(window.frames) > 1):
+    for window in edited.windows:
+        if len(window.frames) < 2:
+            continue
         span = slice(window.frames.start, window.frames.stop)
         fade = torch.tensor([edited.window_shares(position)[window] for position in window.frames])
         residuals[span] += change(fade[:, None] * mix_of(window.frames).float(), edited.codes[span])
@@ -135,4 +140,5 @@ def _changing_in_source(edited: EditedVideo, frames: range, size: int) -> Tensor
         small = (resized(frame, (size, size)).astype(np.float32) for frame in edited.aligned.select(frames).stream())
         for pair in pairwise(small):
             np.maximum(largest, real_change(*pair), out=largest)
-    return torch.from_numpy(2 * fast_blur((largest > 1).astype(np.float32), PART_SIGMA_PX)).clamp(max=1)
+    is_changing = (largest > 1).astype(np.float32)
+    return torch.from_numpy(2 * fast_blur(is_changing, PART_SIGMA_PX)).clamp(max=1)

@@ -38,10 +38,10 @@ FLAT = 0.5  # the mean square of the Laplacian that rounding to 8 bits gives a f
 
 def target_frames(edited: EditedVideo, recipe: Recipe, path: Path | None = None) -> Frames:
     """Solve for the frames of the target loss, and write them to a ``.npy`` file, or for None keep them in memory."""
-    is_steady = recipe.target_solver == "steady"
-    solved = track((steadied if is_steady else averaged)(edited, recipe), "solving the target", len(edited.frames))
+    solver = steadied if recipe.target_solver == "steady" else averaged
+    solved = track(solver(edited, recipe), "solving the target", len(edited.frames))
     pairs = zip(solved, edited.frames.stream(), strict=True)
-    share = RESTORED["steady" if is_steady else "registered_mean"]
+    share = RESTORED[recipe.target_solver]
     sharp = (with_contrast(frame, direct, share)[None] for frame, direct in pairs)
     return store_frames(path, (len(edited.frames), *edited.frames.size), sharp)
 

@@ -163,11 +163,13 @@ class Evaluator:
             values["e_long"] = OwnFlow.estimate(flows[0], anchor, image, self.flow_size).e_long
         if device == torch.device(self.device):
             values |= {"sharpness_abs": sharpness(image), "coarse_detail_abs": coarse_detail(image)}
-            values |= {} if self.perceptual is None else {"distance": self._distance(self.perceptual, image, t)}
+            if self.perceptual is not None:
+                values["distance"] = self._distance(self.perceptual, image, t)
         return {"frame": t} | {key: known_mean([value.item()]) for key, value in values.items()}
 
     def _distance(self, perceptual: Distance, image: Tensor, t: int) -> Tensor:
-        if image.equal(direct := self.direct.images([t]).to(self.device)):
+        direct = self.direct.images([t]).to(self.device)
+        if image.equal(direct):
             return torch.zeros(1)
         key = int(self.direct.positions[t])
         if key not in self.direct_features or not isinstance(perceptual, FeatureDistance):
@@ -200,7 +202,8 @@ def blank_frames(frames: Frames) -> list[int]:
 def why_unmeasurable(frames: Frames, skipped: Collection[int] = ()) -> str:
     """Return the reason why a video's warping error would be meaningless, or "" if there is none."""
     kept = [t for t in range(len(frames)) if t not in skipped] or list(range(len(frames)))
-    if blank := blank_frames(frames := frames.select(kept)):
+    frames = frames.select(kept)
+    if blank := blank_frames(frames):
         return f"frame {kept[blank[0]]} is a single colour"
     first = frames.take(0)
     return "all frames are the same" if all(np.array_equal(frame, first) for frame in frames.stream()) else ""

@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import pytorch_lightning as pl
 import torch
@@ -9,8 +10,6 @@ from torch import Tensor
 
 from tempcons.base.frames import evenly_spaced
 from tempcons.base.warp import downscale
-from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.pairs import PairDataset
 from tempcons.networks.weights.assets import load_state, save_state
 
 MASKS_FILE = "masks.safetensors"
@@ -33,32 +32,29 @@ class MaskImages(pl.Callback):
 
     Args:
         folder: the phase's cache folder.
-        edited: the direct edit.
-        codes: (T, ...) codes that the phase renders.
+        pairs: the ``PairDataset`` of each frame with its anchor.
     """
 
-    def __init__(self, folder: Path, edited: EditedVideo, codes: Tensor) -> None:
+    def __init__(self, folder: Path, pairs: Any) -> None:
         self.path = folder / MASKS_FILE
-        self.dataset = PairDataset(edited, codes, "anchor", None)
+        self.pairs = pairs
 
     @torch.no_grad()
-    def on_fit_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
+    def on_fit_end(self, trainer: pl.Trainer, pl_module: Any) -> None:
         if not trainer.is_global_zero:
             return
         # Lightning has moved the module to the CPU by now; move it back to the flow network's device.
         pl_module.to(trainer.strategy.root_device)
-        dataset = self.dataset
-        pairs = self.dataset.pairs
         tensors: dict[str, Tensor] = {}
-        for anchor, frame in (pairs[index] for index in evenly_spaced(len(pairs), SAVED_PAIRS)):
-            indices = [anchor, frame]
-            batch = {name: value[None].to(pl_module.device) for name, value in dataset.load(indices).items()}
-            images = pl_module.render_each(dataset.codes[indices])  # type: ignore[operator]
-            pair, flow = pl_module.flow_and_masks(images, batch)  # type: ignore[operator]
+        for index in evenly_spaced(len(self.pairs), SAVED_PAIRS):
+            sample = self.pairs[index]
+            batch = {name: value[None].to(pl_module.device) for name, value in sample.items()}
+            images = pl_module.render_each(sample["codes"])
+            pair, flow = pl_module.flow_and_masks(images, batch)
             parts = {"image": pair.small, "flow": flow.flow, "visible": flow.visible, "fused": flow.mask}
             if flow.difference is not None:
                 parts["difference"] = downscale(flow.difference, pair.size)
-            frame_id = int(dataset.frame_ids[frame])
+            frame_id = int(sample["frame_ids"][1])
             tensors |= {f"{frame_id}.{part}": value[1].cpu().half() for part, value in parts.items()}
         save_state(self.path, tensors, {})
 

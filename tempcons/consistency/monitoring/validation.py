@@ -43,7 +43,8 @@ class ValidationPairs:
         # The root gives calm pairs a chance too, since a phase may add an error where there was none.
         sizes = np.sqrt((errors / errors.sum(1, keepdims=True)).sum(0))
         length = len(table.direct)
-        chosen, weights = systematic_sample(sizes, length if length <= ALL_UP_TO else steps_for(length, PAIRS, GROWTH))
+        count = length if length <= ALL_UP_TO else steps_for(length, PAIRS, GROWTH)
+        chosen, weights = systematic_sample(sizes, count)
         firsts = candidates[chosen]
         self.indices = np.union1d(firsts, firsts + bool(table.neighbours))
         self.positions = measured[self.indices]
@@ -79,7 +80,8 @@ class ValidationPairs:
 
     def _error(self, sample: VideoMetrics, name: str) -> float:
         errors = np.stack([_column(sample, name), _column(self.direct, name)[self.indices]])
-        if not (known := ~np.isnan(errors).any(0) & (self.weights > 0)).any():
+        known = ~np.isnan(errors).any(0) & (self.weights > 0)
+        if not known.any():
             return math.nan
         error, direct = np.average(errors[:, known], axis=1, weights=self.weights[known]).tolist()
         return self.direct.summary[name] * (error / direct) if direct else error

@@ -1,7 +1,6 @@
 """Sets up, runs and measures the phases for :func:`tempcons.make_consistent`, from its settings."""
 
 import logging
-import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -12,11 +11,12 @@ import numpy as np
 from torch import Tensor, nn
 
 from tempcons.base.runtime.threads import limit_threads
+from tempcons.base.settings.argument import is_within, setting_name
 from tempcons.base.settings.cli import check_values, compose_overrides
 from tempcons.base.settings.components import Component
 from tempcons.base.settings.migration import renew
 from tempcons.base.settings.origin import Origin
-from tempcons.base.settings.recipes import choose_domain, resolve_recipes
+from tempcons.base.settings.recipes import choose_domain
 from tempcons.base.settings.resolve import bundled_names, resolve_settings
 from tempcons.base.settings.typed import build_dataclass, convert_value
 from tempcons.consistency.additions.step_size import step_metrics
@@ -24,7 +24,7 @@ from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import USUAL_FPS, EditedVideo, Rendering, anchor_windows
 from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, by_logged_key, logged_metrics
 from tempcons.consistency.monitoring.mask_images import PairMasks, load_masks
-from tempcons.consistency.settings import PHASES, RECIPE, USED, build_recipe, warn_of_unsolved_target
+from tempcons.consistency.settings import RECIPE, USED, warn_of_unsolved_target
 from tempcons.consistency.setup.checks import (
     adapt_generator,
     check_components,
@@ -32,6 +32,7 @@ from tempcons.consistency.setup.checks import (
     checked_codes,
     checked_source,
 )
+from tempcons.consistency.setup.method_settings import MethodSettings, build_method_settings
 from tempcons.consistency.setup.plausibility import warn_of_mistakes
 from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
 from tempcons.errors import ConfigError, check_number, near_names
@@ -40,9 +41,8 @@ from tempcons.networks.family import Family, load_family
 from tempcons.networks.image_generator import ImageGenerator, Sampler
 from tempcons.networks.render import render_frames
 from tempcons.networks.training.callbacks import load_epochs
-from tempcons.networks.training.logger_settings import parse_loggers
 from tempcons.networks.training.run_log import RunLog
-from tempcons.networks.training.settings import TrainerConfig, computes_on_gpu
+from tempcons.networks.training.settings import computes_on_gpu
 from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.networks.weights.settings import FamilyConfig
 
@@ -185,26 +185,16 @@ def build_method(
         frame_ids: (T,) None numbers the frames from 0.
     """
     domain = choose_domain(raw["domain"], "out" if source is None else "in", origin)
-    composed |= resolve_recipes(raw | {"domain": domain, "edit": {}}, RECIPE, [composed["family"]["name"]])
-    recipe = build_recipe(composed)
     family = build_dataclass(FamilyConfig, composed["family"], "family")
-    trainer = TrainerConfig.from_settings(composed["trainer"], composed["callbacks"])
-    loggers = parse_loggers(composed["logger"])
+    settings = build_method_settings(raw | {"domain": domain, "edit": {}}, composed, [family.name])
+    trainer = settings.trainer
+    anchor = settings.anchor
     every_epochs = convert_value(int, composed["metrics"]["every_epochs"], "metrics.every_epochs")
     check_number("metrics.every_epochs", every_epochs, 0)
-    anchor, window, seed = (
-        convert_value(int | None, composed[name], name) for name in ("anchor", "anchor_window", "seed")
-    )
-    check_number("anchor_window", window, 2)
-    if composed["phase"] not in PHASES:
-        raise ConfigError("config", f"phase = {composed['phase']!r}", near_names(composed["phase"], PHASES))
-    remedy = "pass source=FRAMES, or in a run set clip.path"
-    if source is None and domain["name"] == "in":
-        raise ConfigError("config", "domain=in keeps the result close to the source frames", remedy)
-    if source is None and any(key.endswith("e_warp_lai2018") for key in trainer.monitored.values()):
-        raise ConfigError("config", "a callback monitors e_warp_lai2018, which needs the source frames", remedy)
+    if source is None:
+        _check_without_source(settings)
     logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)
-    check_components(family, [recipe], trainer, loggers)
+    check_components(family, [settings.recipe], trainer, settings.logger)
     codes = checked_codes(codes)
     ids = list(range(len(codes))) if frame_ids is None else frame_ids.tolist()
     if anchor is not None and anchor not in ids:
@@ -212,7 +202,7 @@ def build_method(
     limit_threads(trainer.num_threads)
     device = pick_device(trainer, family)
     adapted = adapt_generator(generator, codes, sample_codes, device)
-    check_trainable(adapted, composed["phase"], trainer)
+    check_trainable(adapted, settings.phase, trainer)
     source_frames = None if source is None else checked_source(source(adapted), len(codes), adapted)
 
     fetch_packaged(family.official_weights(None))
@@ -224,38 +214,53 @@ def build_method(
         codes=codes,
         generator=adapted,
         frames=frames,
-        domain=domain["name"],
+        domain=settings.domain,
         frame_ids=np.array(ids),
         aligned=source_frames,
-        windows=anchor_windows(scenes, window, None if anchor is None else ids.index(anchor)),
+        windows=anchor_windows(scenes, settings.anchor_window, None if anchor is None else ids.index(anchor)),
         scenes=scenes,
         fps=fps,
     )
     warn_of_mistakes(video)
+    is_watched = settings.logger or trainer.callbacks  # nothing else reads the validations
     phases = Phases(
         video=video,
-        recipe=recipe,
+        recipe=settings.recipe,
         networks=networks,
         trainer=trainer,
-        seed=seed or 0,
-        metrics_every=every_epochs if loggers or trainer.callbacks else 0,  # nothing else reads the validations
+        seed=settings.seed,
+        metrics_every=every_epochs if is_watched else 0,
         log_gradients=convert_value(bool, composed["metrics"]["gradients"], "metrics.gradients"),
     )
-    if phases.is_calm:
-        warn_of_unsolved_target(origin.overrides)
-    composed[USED] = phases.used_recipe.differences_from(recipe)
-    return Method(phases, networks, composed["phase"], loggers, composed)
+    if phases.start.kind == "calm":
+        warn_of_unsolved_target(origin.typed_names)
+    used = phases.used_recipe.differences_from(settings.recipe)
+    return Method(phases, networks, settings.phase, settings.logger, settings.composed | {USED: used})
+
+
+def _check_without_source(settings: MethodSettings) -> None:
+    """Raise ConfigError for a setting that needs the source frames."""
+    remedy = "pass source=FRAMES, or in a run set clip.path"
+    if settings.domain == "in":
+        raise ConfigError("config", "domain=in keeps the result close to the source frames", remedy)
+    if any(key.endswith("e_warp_lai2018") for key in settings.trainer.monitored.values()):
+        raise ConfigError("config", "a callback monitors e_warp_lai2018, which needs the source frames", remedy)
 
 
 def _overrides(settings: Sequence[str], on_gpu: bool, is_spatial: bool) -> list[str]:
-    names = [setting.lstrip("+~").partition("=")[0] for setting in settings]
+    """Return a user's settings after the defaults of ``make_consistent``; ConfigError for one that it doesn't read."""
+    names = list(map(setting_name, settings))
     for name in names:
-        if not any(re.fullmatch(rf"{re.escape(known)}(\..*)?", name) for known in (*RECIPE, *READ)):
+        if not is_within(name, *RECIPE, *READ):
             raise ConfigError("config", f"make_consistent has no setting {name}", near_names(name, (*RECIPE, *READ)))
-    quiet = [] if any(name.startswith("logger") for name in names) else ["logger.wandb=disabled"]
-    device = [] if on_gpu or "trainer" in names else ["trainer.accelerator=cpu"]
-    is_ours = "recipe" not in names or "recipe=tempcons" in settings
-    spatial = [f"{name}={SPATIAL[name] or 'null'}" for name in SPATIAL if is_spatial and is_ours and name not in names]
-    overrides = renew([*DEFAULTS, *quiet, *device, *spatial, *settings])
+    defaults = list(DEFAULTS)
+    if not any(is_within(name, "logger") for name in names):
+        defaults.append("logger.wandb=disabled")
+    if not on_gpu and "trainer" not in names:
+        defaults.append("trainer.accelerator=cpu")
+    has_our_recipe = "recipe" not in names or "recipe=tempcons" in settings
+    if is_spatial and has_our_recipe:
+        defaults += [f"{name}={value or 'null'}" for name, value in SPATIAL.items() if name not in names]
+    overrides = renew([*defaults, *settings])
     check_values(overrides)
     return overrides

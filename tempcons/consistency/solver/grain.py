@@ -29,4 +29,5 @@ def find_grain(scene: SceneFrames, position: int, frames: Mapping[int, Registere
     products = cv2.merge([real * edited, real * real, edited * edited, structure(source) ** 2])
     both, in_source, in_edit, detail = cv2.split(fast_blur(products, SIGMA_PX))
     is_grainy = 1 - below(np.median(in_source / (detail + 1)) ** 2, MIN_RENEWED)
-    return np.float32(is_grainy) * (1 - below((both * both / (in_source * in_edit + 1)) ** 2, MIN_SHARED))
+    shared = both * both / (in_source * in_edit + 1)
+    return np.float32(is_grainy) * (1 - below(shared**2, MIN_SHARED))

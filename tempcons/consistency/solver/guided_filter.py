@@ -1,4 +1,8 @@
-"""The fast guided filter (He and Sun 2015). OpenCV has it only in its contrib build."""
+"""The fast guided filter (He and Sun 2015). OpenCV has it only in its contrib build.
+
+``compositing.image_ops.guided_filter`` fits one mask in box windows at the full size. This second one exists for its
+speed on whole colour frames: it fits all channels in one elimination, at a quarter of the size, in Gaussian windows.
+"""
 
 import cv2
 import numpy as np

@@ -76,7 +76,8 @@ def _conflict(images: Sequence[np.ndarray], visible: np.ndarray, flicker: np.nda
     """Return a soft mask (h, w) of where two reference frames show different things, which a mix would both show."""
     limit = np.maximum(MIN_CONFLICT, CONFLICT_FACTOR * flicker)
     excess = fast_blur(visible * detail_difference(*images) / limit**2, CONFLICT_PX / 4)
-    return fast_blur(cv2.dilate(1 - below(excess * excess, 1), np.ones((CONFLICT_PX,) * 2, np.uint8)), 2)
+    conflict = 1 - below(excess * excess, 1)
+    return fast_blur(cv2.dilate(conflict, np.ones((CONFLICT_PX,) * 2, np.uint8)), 2)
 
 
 def _second_share(weights: Sequence[np.ndarray], odds: np.ndarray | float) -> np.ndarray:

@@ -57,7 +57,8 @@ def find_own_motion(
         marked |= _standing(position, frames, structures) | _sliding(scene, frames, structures, flicker)
     if flicker.max() > STRONG_FLICKER[1]:  # such an edit passes these tests by chance, in small spots
         marked &= fast_blur(marked.astype(np.float32), REGION_PX) > MIN_DENSITY
-    return 1 - below(fast_blur(cv2.dilate(marked.astype(np.float32), MARGIN), 2), 0.5), flicker
+    widened = fast_blur(cv2.dilate(marked.astype(np.float32), MARGIN), 2)
+    return 1 - below(widened, 0.5), flicker
 
 
 def _squared_steps(images: Sequence[np.ndarray], visible: Sequence[np.ndarray]) -> tuple[np.ndarray, np.ndarray]:

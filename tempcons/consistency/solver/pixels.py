@@ -32,6 +32,7 @@ def mean_colour(image: np.ndarray, weight: np.ndarray | None = None) -> np.ndarr
     """Return the mean (C,) of each channel, optionally with weights (H, W)."""
     if weight is None:
         return np.array(cv2.mean(image)[: image.shape[2]])
+    # Unlike base.arrays.mean_within, this fades to 0 with tiny weights, so that they give a gain of 1.
     return weight.ravel() @ image.reshape(weight.size, -1) / (weight.sum() + 1e-6)
 
 

@@ -105,8 +105,10 @@ def _fit_own_edit(
     plausible = 1 / (1 + excess * excess)
     known = known * plausible
     # Next to a caption the wobble is wrong, because it tries to match the caption to something else.
-    shape = weighted(fill(weighted(wobble, known), known, OWN_SHAPE_SIGMA_PX), fast_blur(morph.usable, 4) ** 2)
-    offset = fill(weighted(morph.image - warp(own, shape, sharp=True), known), known, OWN_COLOUR_SIGMA_PX)
+    smooth_wobble = fill(weighted(wobble, known), known, OWN_SHAPE_SIGMA_PX)
+    shape = weighted(smooth_wobble, fast_blur(morph.usable, 4) ** 2)
+    colour_error = morph.image - warp(own, shape, sharp=True)
+    offset = fill(weighted(colour_error, known), known, OWN_COLOUR_SIGMA_PX)
     if appearance is not None and morph.unrest:
         steady = appearance.steady(position, morph.image, known)
         lost = morph.unrest * (1 - known / ENOUGH_WEIGHT).clip(0) * np.max([inside(flow) for flow in morph.flows], 0)
@@ -147,6 +149,7 @@ def _cross_fade(first: np.ndarray, second: np.ndarray, small_share: np.ndarray) 
         lost = resized(difference * difference, small_size)
         kept = fast_blur(kept, CONTRAST_SIGMA_PX)
         lost = fast_blur(small_share * (1 - small_share) * lost, CONTRAST_SIGMA_PX)
-        added += detail * resized(np.sqrt(1 + np.minimum(lost / (kept + 0.01), 1)) - 1, size)
+        gain = np.sqrt(1 + np.minimum(lost / (kept + 0.01), 1))
+        added += detail * resized(gain - 1, size)
         images = coarser[0], coarser[1]
     return mix + cv2.merge([added] * 3 + [np.zeros_like(added)] * (mix.shape[2] - 3))

@@ -67,8 +67,11 @@ def survey_scene(videos: Videos, scene: range) -> SceneSurvey:
         frames = [edit] if sources is None else [edit, sources[position].astype(np.float32)]
         thumbnails.append([resized(frame, THUMBNAIL)[..., :3] for frame in frames])
         structures.append([structure(frame) for frame in frames])
-        sharpness.append(structures[-1][0].std() / (structures[-1][-1].std() + 1 if len(frames) == 2 else 1))
-        likeness.append(_likeness(structures[-1][0], structures[-1][-1]))
+        of_edit = structures[-1][0]
+        of_source = structures[-1][-1]  # without a source, this is the edit's too
+        source_contrast = 1 if sources is None else of_source.std() + 1
+        sharpness.append(of_edit.std() / source_contrast)
+        likeness.append(_likeness(of_edit, of_source))
         if sources is not None:
             change = change_from_source(*frames)
             changes.append(float(change.max()))
@@ -80,7 +83,8 @@ def survey_scene(videos: Videos, scene: range) -> SceneSurvey:
     broken = _broken(distances) & ~missed
     scores = _reference_scores(distances, np.array(sharpness), np.array(likeness))
     good = np.flatnonzero(~missed & ~broken)
-    if is_map := all(_is_map(videos, scene[good[index]]) for index in evenly_spaced(len(good), 3)):
+    is_map = all(_is_map(videos, scene[good[index]]) for index in evenly_spaced(len(good), 3))
+    if is_map:
         scores[good[[0, -1]]] = np.inf  # a trend would stop at the first and the last reference frame
     references = choose_references(scores, good)
     missed_at = (scene.start + np.flatnonzero(missed)).tolist()
@@ -160,8 +164,9 @@ def _broken(distances: np.ndarray) -> np.ndarray:
         usual = [np.median(far[max(t - NEIGHBOURS, 0) : t + NEIGHBOURS + 1]) for t in range(len(far))]
         marked.append(far > np.maximum(BROKEN_DISTANCE, BROKEN_RATIO * np.array(usual)))
     in_part, mostly = marked
-    run_lengths = [length for _, run in groupby(in_part) for length in [len(list(run))] for _ in range(length)]
-    return mostly | (in_part & (np.array(run_lengths) < OVERLAY_FRAMES))
+    run_lengths = [len(list(run)) for _, run in groupby(in_part)]
+    own_run_length = np.repeat(run_lengths, run_lengths)
+    return mostly | (in_part & (own_run_length < OVERLAY_FRAMES))
 
 
 def _reference_scores(distances: np.ndarray, sharpness: np.ndarray, likeness: np.ndarray) -> np.ndarray:

@@ -59,7 +59,8 @@ def with_trend(mean: Correction, position: int, frames: Mapping[int, Registered]
     gain = np.full(3, np.exp(log_gain.item()))
     trend = Correction(gain, scaled(cv2.merge([offset] * 3), gain), mean.shape)
     steps = np.abs(np.diff(scales.ravel()))
-    return trend, MapNoise(scale_noise.item(), max(float(steps.max() - JUMP_RATIO * np.median(steps)), 0), noise)
+    jump = max(float(steps.max() - JUMP_RATIO * np.median(steps)), 0)
+    return trend, MapNoise(scale_noise.item(), jump, noise)
 
 
 def _fit_lines(times: np.ndarray, values: np.ndarray, weights: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
@@ -78,7 +79,8 @@ def _fit_lines(times: np.ndarray, values: np.ndarray, weights: np.ndarray) -> tu
     own = values[np.abs(times).argmin()]
     steepness = sum(cv2.Sobel(fast_blur(own, 1), -1, x, 1 - x, scale=1 / 8) ** 2 for x in (0, 1))
     noise = cv2.morphologyEx(np.sqrt((variance - FLOW_ERROR_PX**2 * steepness).clip(0)), cv2.MORPH_OPEN, OUTLINE)
-    return np.average(values, 0, weights) - slope * mean_time - own, fill(weight * noise, weight, SIGMA_PX) + TINY
+    line_at_zero = np.average(values, 0, weights) - slope * mean_time
+    return line_at_zero - own, fill(weight * noise, weight, SIGMA_PX) + TINY
 
 
 def within_noise(

@@ -31,9 +31,9 @@ def controls(edited: EditedCrops, recipe: Recipe | None, context: Context) -> di
     if recipe is None:
         return videos
     phases = CachedPhases.of(edited, recipe, context)
-    if phases.target is not None:
-        videos[TARGET] = phases.target
-    if phases.restores_motion:
+    if phases.start.solved_target is not None:
+        videos[TARGET] = phases.start.solved_target
+    if phases.used_recipe.residual_motion:
         videos = {name: phases.moved(frames)[0] for name, frames in videos.items()}
     return videos
 

@@ -28,5 +28,5 @@ def optimise_codes(phases: Phases, lr: float, folder: Path) -> Tensor:
     recipe, codes = phases.recipe, phases.video.codes
     free = replace(phases, recipe=replace(recipe, alpha=1.0, thumbnails=False, phase1=replace(recipe.phase1, lr=lr)))
     module = free.latent_phase(FreeResiduals(codes))
-    free.fit(module, codes, folder)
+    free.fit(module, folder)
     return module.refine(codes)

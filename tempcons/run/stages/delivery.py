@@ -84,7 +84,8 @@ def stored_results(report: Run, edits: Sequence[PersonResult]) -> list[StoredRes
     """Return the result of each generated layer of each person. The one that the report measures has its metrics."""
     results = []
     for config, _, references, composited in edits:
-        for name, rendered in composited.rendered if composited else [(config.edit.name, references)]:
+        layers = composited.rendered if composited else [(config.edit.name, references)]
+        for name, rendered in layers:
             last = rendered.last
             metrics = report.logged if rendered is edits[0].references else {}
             frame_ids = rendered.edited.frame_ids.tolist()
@@ -104,7 +105,8 @@ def print_summary(report: Run | None, files: Mapping[str, Path], job: Job) -> No
             print(f"frame by frame, next to the result: {files['side_by_side']}")
         if not job.composites:
             command = f"{program()} repeat {shlex.quote(str(job.folder))} phase=full"
-            command += f" {ALLOW_FLAG}" if job.config.may_run_own_code else ""
+            if job.config.may_run_own_code:
+                command += f" {ALLOW_FLAG}"
             print(f"phase={job.config.phase} ends with the face crops. For the whole video, run: {command}")
     elif job.is_photo:
         print(f"picture: {files['full']}")

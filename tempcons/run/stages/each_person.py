@@ -64,9 +64,8 @@ def apply_edit(
     references = result.references
     if references is None and config.is_compared:  # the other methods work on the generator's version
         indices = reference_indices(person, LayerSpec("retouch"), config)
-        references = PhaseResults(
-            direct_edit(person, config.edit, indices, replace(config, phase="direct"), context), {}
-        )
+        edited = direct_edit(person, config.edit, indices, replace(config, phase="direct"), context)
+        references = PhaseResults(edited, {})
     elif references is None:
         log.info("edit: %s needs no generator; tempcons apply is faster still", config.edit.name)
         references = retouched_references(person, result.clip, context)

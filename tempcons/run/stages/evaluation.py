@@ -9,6 +9,7 @@ import numpy as np
 
 from tempcons.base.frames import Frames
 from tempcons.consistency.additions.step_size import step_metrics
+from tempcons.consistency.metrics.evaluate import VideoMetrics
 from tempcons.consistency.settings import USED
 from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
 from tempcons.editing.inversion.latents import Latents
@@ -24,7 +25,7 @@ from tempcons.run.metrics.drift import generator_drift
 from tempcons.run.metrics.full_frames import Metrics
 from tempcons.run.metrics.identity import with_identity
 from tempcons.run.metrics.kept_motion import with_kept_motion
-from tempcons.run.person import without_phases
+from tempcons.run.person import PhaseResults, without_phases
 from tempcons.run.report.full_frames import compare_composited, compared_range
 from tempcons.run.report.report import Run, StepResults, collect_report
 from tempcons.run.stages.each_person import PersonResult, composited_clip
@@ -63,21 +64,11 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
     videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
     baselines = run_baselines(config, edited, geometry, person.latents, context.without_logging())
     measured = {**videos, **baselines}
-    if config.metrics.controls:
-        measured |= controls(edited, config.recipe if phases else None, context)
-    if MOVED in phases:
-        warped, _ = CachedPhases.of(whole.edited, config.recipe, context).moved(whole.edited.frames)
-        measured[WARP] = warped.select(indices)
-    measured[SOURCE] = edited.aligned
+    measured |= _controls(whole, indices, config, context)
     metrics = measurements.table(measured)
     if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on reference frames
         metrics = with_kept_motion(metrics, measured, geometry, evaluator.neighbours, edited.aligned, context.cache)
-    for name, phase in whole.phases.items():
-        metrics[name].summary.update(step_metrics(whole.edited, phase.codes, config.recipe))
-    if "phase2" in phases:
-        drift = generator_drift(edited, phases["phase2"], context)
-        for name in phases.keys() - {"phase1"}:
-            metrics[name].summary["drift"] = drift
+    _add_changes_of_phases(metrics, whole, edited, config, context)
     if job.face_network is not None:
         device = context.family.device
         metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, job.face_network, device)
@@ -88,6 +79,30 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
         metrics = {name: row.on_frames(whole.edited.frame_ids.tolist()) for name, row in metrics.items()}
         return StepResults(person, whole.edited, phases, videos, metrics, len(indices))
     return StepResults(person, edited, phases, {**baselines, **videos}, metrics, len(indices))
+
+
+def _controls(whole: PhaseResults, indices: np.ndarray, config: Config, context: Context) -> dict[str, Frames]:
+    """Return the measured frames of the source, of the direct edit with the motion step, and of optional controls."""
+    edited = measured_part(whole, indices).edited
+    videos = {}
+    if config.metrics.controls:
+        videos = controls(edited, config.recipe if whole.phases else None, context)
+    if MOVED in whole.phases:
+        warped, _ = CachedPhases.of(whole.edited, config.recipe, context).moved(whole.edited.frames)
+        videos[WARP] = warped.select(indices)
+    return videos | {SOURCE: edited.aligned}
+
+
+def _add_changes_of_phases(
+    metrics: dict[str, VideoMetrics], whole: PhaseResults, measured: EditedCrops, config: Config, context: Context
+) -> None:
+    """Add to each stage's metrics how far the codes and the generator have moved."""
+    for name, phase in whole.phases.items():
+        metrics[name].summary.update(step_metrics(whole.edited, phase.codes, config.recipe))
+    if "phase2" in whole.phases:
+        drift = generator_drift(measured, whole.phases["phase2"], context)
+        for name in whole.phases.keys() - {"phase1"}:
+            metrics[name].summary["drift"] = drift
 
 
 def evaluate_composited(results: StepResults, edits: Sequence[PersonResult], job: Job) -> dict[Path, Metrics]:

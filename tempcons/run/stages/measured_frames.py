@@ -24,17 +24,13 @@ def measured_indices(edited: EditedCrops, geometry: Geometry, config: Config) ->
     count = len(edited.frame_ids)
     if not config.renders_every_frame:
         return np.array(centred_range(edited.anchor, count, MAX_REFERENCES))
-    if (
-        count <= MAX_WHOLE
-        or config.phase != "full"
-        or config.every_frame
-        or config.is_compared
-        or config.metrics.identity
-    ):
+    needs_all = config.phase != "full" or config.every_frame or config.is_compared or config.metrics.identity
+    if count <= MAX_WHOLE or needs_all:
         return np.arange(count)
     runs = np.add.outer(evenly_spaced(count - RUN_LENGTH + 1, RUNS), range(RUN_LENGTH))
     closed = np.flatnonzero(closed_eyes(lid_gaps(geometry.points)))
-    return np.unique([*runs.flat, edited.anchor, *closed[evenly_spaced(len(closed), min(len(closed), BLINK_FRAMES))]])
+    blinks = closed[evenly_spaced(len(closed), min(len(closed), BLINK_FRAMES))]
+    return np.unique([*runs.flat, edited.anchor, *blinks])
 
 
 def measured_part(rendered: PhaseResults, indices: np.ndarray) -> PhaseResults:

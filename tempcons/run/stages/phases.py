@@ -5,7 +5,7 @@ from dataclasses import replace
 import numpy as np
 
 from tempcons.compositing.reference_frames import FRONTAL_SINE, frame_quality
-from tempcons.consistency.edited_video import anchor_windows
+from tempcons.consistency.edited_video import AnchorWindow, anchor_windows
 from tempcons.consistency.settings import Recipe
 from tempcons.consistency.stage_names import MOVED
 from tempcons.faces import mesh
@@ -35,14 +35,16 @@ def with_anchors(edited: EditedCrops, geometry: Geometry, recipe: Recipe, config
     """Return a direct edit with the recipe's anchors, given the geometry of its frames. A user's anchor stays."""
     chosen = None if config.anchor is None else edited.frame_ids.tolist().index(config.anchor)
     windows = anchor_windows(edited.scenes, config.anchor_window, chosen)
-    if recipe.typical_anchor:
-        windows = tuple(
-            window
-            if window.anchor == chosen
-            else replace(window, anchor=window.frames[typical_frame(geometry.select(window.frames))])
-            for window in windows
-        )
-    return replace(edited, windows=windows)
+    if not recipe.typical_anchor:
+        return replace(edited, windows=windows)
+
+    def with_typical_anchor(window: AnchorWindow) -> AnchorWindow:
+        if window.anchor == chosen:
+            return window
+        typical = typical_frame(geometry.select(window.frames))
+        return replace(window, anchor=window.frames[typical])
+
+    return replace(edited, windows=tuple(map(with_typical_anchor, windows)))
 
 
 def typical_frame(geometry: Geometry) -> int:

@@ -49,7 +49,9 @@ def check_prompts(config: Config, person: Person, context: Context) -> Config:
     parts = config.edit.parts
     if config.edit.domain == "out" or not any(map(_is_checked, parts)):
         return config
-    best = person.select(person.inverted_indices[rank_frames(person.geometry.select(person.inverted_indices), 1)])
+    inverted = person.inverted_indices
+    best_indices = inverted[rank_frames(person.geometry.select(inverted), 1)]
+    best = person.select(best_indices)
     checked = [_check(part, config, best, context) if _is_checked(part) else part for part in parts]
     if checked == parts:
         return config
@@ -127,7 +129,8 @@ def measure_change(part: EditConfig, config: Config, person: Person, context: Co
     before, after = siglip_image.image_features(to_images(np.stack(crops)), registry.require_file(WEIGHTS))
     text = text_change(part.source, part.target) * (1 if part.strength > 0 else -1)
     faces = LinearTextModel()
-    gain = (after - before) @ text / ((text @ faces.axes) * faces.std).norm()
+    spread_among_faces = ((text @ faces.axes) * faces.std).norm()
+    gain = (after - before) @ text / spread_among_faces
     return float(F.cosine_similarity(after - before, text, dim=0)), float(gain)
 
 

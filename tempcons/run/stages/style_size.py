@@ -28,8 +28,10 @@ def family_for_styles(config: Config, device: torch.device) -> FamilyConfig:
         return family
     files = (getattr(part.editor, "file", None) for person in (config, *config.others) for part in person.edit.parts)
     size = family.size or (CPU_SIZE if device.type == "cpu" else GPU_SIZE)
-    for path in filter(holds_style, map(Path, filter(None, files))):
-        if (trained := read_style(path, family.name).size) >= size:
+    paths = [Path(file) for file in files if file]
+    for path in filter(holds_style, paths):
+        trained = read_style(path, family.name).size
+        if trained >= size:
             continue
         finding = f"style: {path} was trained for {trained} px"
         if config.family.size:

@@ -12,12 +12,13 @@ from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.experimental.callback import Callback
 from omegaconf import DictConfig, flag_override
 
+from tempcons.base.settings.argument import key_value_pairs, setting_name
 from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.migration import renew
 from tempcons.base.settings.saved_run import load_saved_run
 from tempcons.errors import ConfigError, InputError
 from tempcons.run.sweep.gpu import JOB_GPUS_ENV, visible_gpus
-from tempcons.run.sweep.names import setting_name, sweep_arguments, swept_settings
+from tempcons.run.sweep.names import sweep_arguments, swept_settings
 from tempcons.run.sweep.search import describe_best, is_search, prepare_search
 
 LOG_WIDTH = 120  # characters of a line of the table, if the output is not a terminal
@@ -106,7 +107,7 @@ def renew_grid(config: DictConfig) -> None:
     grid = sweep_arguments(config.hydra.sweeper.get("params"), [])
     if (renewed := renew(grid)) != grid:
         with flag_override(config.hydra, "readonly", False):
-            config.hydra.sweeper.params = dict(argument.split("=", 1) for argument in renewed)
+            config.hydra.sweeper.params = dict(key_value_pairs(renewed))
 
 
 def count_gpus(config: DictConfig) -> int:

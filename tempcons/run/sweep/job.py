@@ -60,7 +60,8 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
         log.error("%s failed: %s", folder.name, text, exc_info=not is_known)
         write_json(folder / STATUS, {"state": "failed", "error": text, "traceback": traceback.format_exc()})
         return None
-    if not is_search(hydra := HydraConfig.get()):
+    hydra = HydraConfig.get()
+    if not is_search(hydra):
         return None
     with report_errors():  # the sweeper would go on after an exception, but not after an exit
         return select_objectives(metrics, objective_names(config, hydra), is_first=hydra.job.num == 0)

@@ -9,12 +9,13 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from hydra.core.override_parser.overrides_parser import OverridesParser
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.cache import hash_file, hash_named_files, make_key
+from tempcons.base.settings.argument import setting_name
 from tempcons.base.settings.components import components_in
 from tempcons.base.settings.help import edits, program
+from tempcons.base.settings.hydra_internals import parse_overrides
 from tempcons.base.settings.quoting import FILES
 from tempcons.base.settings.saved_run import find_saved_config, load_saved_run, read_when_written
 from tempcons.editing.sentences.paths import is_path, split_path
@@ -60,14 +61,9 @@ def _hash_folder(folder: Path) -> dict[str, str]:
     return {file.name: hash_file(file) for file in folder.expanduser().iterdir() if file.is_file()}
 
 
-def setting_name(override: str) -> str:
-    """Return the setting or group that an override changes."""
-    return override.lstrip("-+~").partition("=")[0]
-
-
 def swept_settings(arguments: Sequence[str]) -> list[str]:
     """Return the names of the settings that have several values. A later argument replaces an earlier one."""
-    overrides = OverridesParser.create().parse_overrides(list(arguments))
+    overrides = parse_overrides(arguments)
     is_swept = {setting_name(str(override.input_line)): override.is_sweep_override() for override in overrides}
     return [name for name in is_swept if is_swept[name]]
 
@@ -112,7 +108,7 @@ def sweep_folder(root: str, name: str | None, grid: Mapping[str, Any] | None, ta
     if name is None:
         arguments = sweep_arguments(grid, task)
         relevant = sorted(a for a in arguments if not a.lstrip("+").startswith(("output.", "sweep.", "logger.")))
-        parsed = OverridesParser.create().parse_overrides(arguments)
+        parsed = parse_overrides(arguments)
         swept = sorted({override.key_or_group for override in parsed if override.is_sweep_override()})
         name = "-".join([*swept[:3], make_key("sweep", {"arguments": relevant})[:8]]).replace("/", ".")
     return f"{root}/sweeps/{name}"

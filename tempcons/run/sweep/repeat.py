@@ -15,6 +15,7 @@ from typing import Any
 from hydra.core.override_parser.types import Quote, QuotedString
 from omegaconf import OmegaConf
 
+from tempcons.base.settings.argument import setting_name
 from tempcons.base.settings.cli import SWEEP_FLAGS, compose_overrides
 from tempcons.base.settings.components import TARGET
 from tempcons.base.settings.folders import CONF
@@ -28,7 +29,7 @@ from tempcons.errors import ConfigError
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.nested_settings import flattened, format_value
-from tempcons.run.sweep.names import NOT_IN_KEY, setting_name, swept_settings
+from tempcons.run.sweep.names import NOT_IN_KEY, swept_settings
 from tempcons.run.sweep.saved_code import check_search_path, check_targets
 
 FOLDER_FLAG = re.compile(r"(?P<flag>--config-path|-cp|--config-dir|-cd)(=(?P<folder>.*))?")
@@ -79,7 +80,7 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     changes = ["-m", *changes] if saved.is_sweep and not set(changes) & set(SWEEP_FLAGS) else list(changes)
     typed = [argument for argument in expand_arguments(changes) if re.match(r"~|[^-].*=", argument)]
     if (
-        not any(setting_name(change) in ("edit", "edit.stack") for change in changes)
+        not any(setting_name(change.lstrip("-")) in ("edit", "edit.stack") for change in changes)
         and "target" in saved.values["edit"]
     ):
         typed = [argument for argument in typed if argument != "edit=words"]  # another text for the same edit

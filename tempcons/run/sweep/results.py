@@ -10,6 +10,7 @@ from typing import Any
 import pandas as pd
 from omegaconf import DictConfig, OmegaConf
 
+from tempcons.base.settings.argument import Argument
 from tempcons.base.settings.help import program
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.old_names import OUT_OF_DOMAIN_KINDS
@@ -60,7 +61,7 @@ def read_jobs(folder: Path, latest: bool = False, metrics: bool = False, experim
         run = started.get(overrides)
         status = read_status(run) if run else {"state": "missing"}
         row = {"job": run.name if run else "", "state": status["state"], "error": status.get("error", "")}
-        rows.append(row | dict(override.lstrip("+~").partition("=")[::2] for override in overrides))
+        rows.append(row | {argument.name: argument.value for argument in map(Argument.parse, overrides)})
     if not rows:
         raise InputError("sweep", f"no jobs in {folder}", "give the folder that a sweep printed at its start")
     own = [row for row in rows if experiment in re.findall(r"\w+", row.get("experiment", ""))]

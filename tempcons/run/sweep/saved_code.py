@@ -7,6 +7,7 @@ from typing import Any
 from omegaconf import DictConfig, ListConfig
 from omegaconf.errors import OmegaConfBaseException
 
+from tempcons.base.settings.argument import key_value_pairs
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.cli import compose_overrides
 from tempcons.base.settings.components import TARGET
@@ -46,7 +47,7 @@ def check_targets(arguments: Sequence[str], changes: Sequence[str]) -> None:
             named.update(_code_in(config))
             for group in _groups_named_in_values(config):
                 named.update(name for path in catalogue.files(group).values() for name in _code_in(read_settings(path)))
-    _refuse(sorted(named - BUNDLED - {change.partition("=")[2] for change in changes}))
+    _refuse(sorted(named - BUNDLED - {value for _, value in key_value_pairs(changes)}))
 
 
 def _refuse(names: Sequence[str]) -> None:

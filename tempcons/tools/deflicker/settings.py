@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
+from tempcons.base.settings.argument import key_value_pairs
 from tempcons.errors import ConfigError, near_names
 from tempcons.tools.filters.settings import SETTINGS, parse_settings
 from tempcons.video.clip import ClipConfig
@@ -38,8 +39,7 @@ def parse_steady_settings(arguments: Iterable[str]) -> SteadySettings:
         ConfigError: an unknown name or a wrong value.
     """
     values = {}
-    for argument in arguments:
-        name, _, text = argument.partition("=")
+    for name, text in key_value_pairs(arguments):
         if name not in NAMES:
             raise ConfigError("config", f"steady has no setting {name!r}", near_names(name, NAMES))
         # Paths may be quoted, as they are for Hydra.

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from tempcons.base.settings.argument import key_value_pairs
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.video.clip import ClipConfig
@@ -80,8 +81,7 @@ def parse_settings(arguments: Iterable[str]) -> ApplySettings:
         ConfigError: an unknown name or a wrong value.
     """
     groups: dict[str, dict[str, Any]] = {name.partition(".")[0]: {} for name in SETTINGS}
-    for argument in arguments:
-        raw_name, _, text = argument.partition("=")
+    for raw_name, text in key_value_pairs(arguments):
         if (name := SHORT_NAMES.get(raw_name, raw_name)) not in SETTINGS:
             finding = f"a filter has no setting {raw_name!r}"
             raise ConfigError("config", finding, near_names(raw_name, [*SETTINGS, *SHORT_NAMES]))

@@ -3,6 +3,7 @@
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
+from tempcons.base.settings.argument import key_value_pairs
 from tempcons.errors import ConfigError, near_names
 from tempcons.tools.filters.settings import SETTINGS, SHORT_NAMES, ApplySettings, parse_frame, parse_settings
 
@@ -35,14 +36,13 @@ def parse_paint_settings(arguments: Iterable[str], known: Collection[str]) -> Pa
         ConfigError: an unknown name or a wrong value.
     """
     values, apply_arguments = {}, []
-    for argument in arguments:
-        name, _, text = argument.partition("=")
+    for name, text in key_value_pairs(arguments):
         if SHORT_NAMES.get(name, name) not in known:
             raise ConfigError("config", f"this command has no setting {name!r}", near_names(name, known))
         if name in PAINT_SETTINGS:
             values[name] = text
         else:
-            apply_arguments.append(argument)
+            apply_arguments.append(f"{name}={text}")
     items = [item.strip() for item in values["frame"].strip("[]").split(",")] if "frame" in values else []
     if not all(items):
         raise ConfigError("config", f"frame = {values['frame']}", f"give {PAINT_SETTINGS['frame']}")

@@ -82,7 +82,8 @@ def test_a_phase_depends_on_every_field_of_the_video(tmp_path):
 def test_phase_2_depends_on_the_codes_of_phase_1(tmp_path):
     phases = phases_of(tiny_edited(), tiny_recipe(phase2=PhaseSettings(1e-3, 1, steps=1)), tmp_path)
     codes = phases.video.codes
-    assert key(phases.tune_generator(codes).frames) != key(phases.tune_generator(codes + 1).frames)
+    refined = replace(phases.video, codes=codes + 1)
+    assert key(phases.tune_generator().frames) != key(phases.tune_generator(refined).frames)
 
 
 def test_the_motion_step_depends_on_what_it_reads_of_the_video(tmp_path):

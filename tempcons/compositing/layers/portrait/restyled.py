@@ -102,7 +102,8 @@ def render_restyled(key: Restyled, view: View) -> tuple[np.ndarray, np.ndarray, 
     detail = cv2.extractChannel(colour, 3) * gray(view.pixels.astype(np.float32))
     image = cv2.add(cv2.cvtColor(colour, cv2.COLOR_RGBA2RGB), cv2.merge([detail] * 3))
     weight = np.ascontiguousarray(grid.upsample(unmatched))
-    if len(index := np.flatnonzero(weight > 0.03)):
+    index = np.flatnonzero(weight > 0.03)
+    if len(index):
         colours = key.analogy(describe(view, field, index))
         flat = image.reshape(-1, 3)
         warped = np.take(flat, index, 0)

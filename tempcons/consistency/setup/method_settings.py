@@ -1,0 +1,60 @@
+"""The typed settings of the method. A run, a run on your own codes and ``make_consistent`` all build them here."""
+
+from dataclasses import dataclass
+from typing import Any
+
+from tempcons.base.settings.components import Component
+from tempcons.base.settings.recipes import resolve_recipes
+from tempcons.base.settings.typed import convert_value
+from tempcons.consistency.edited_video import Domain
+from tempcons.consistency.settings import PHASES, RECIPE, Recipe, build_recipe
+from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.networks.training.logger_settings import parse_loggers
+from tempcons.networks.training.settings import TrainerConfig
+
+
+@dataclass(frozen=True, kw_only=True)
+class MethodSettings:
+    """What the phases read. The nested settings are documented in their own classes."""
+
+    phase: str  # "direct", "latent" (phase 1), "generator" (phase 2 alone), "both" or "full" (both, and compositing)
+    seed: int
+    anchor: int | None  # frame id of the anchor; None: the recipe's choice in each scene
+    anchor_window: int | None  # frames that share an anchor; None: all of a scene
+    domain: Domain  # the domain in which the phases treat the edit
+    recipe: Recipe  # loss weights, resolved for this edit
+    trainer: TrainerConfig
+    logger: list[Component]
+    composed: dict[str, Any]  # all settings as plain values, with the recipes resolved for this edit
+
+    def __post_init__(self) -> None:
+        if self.phase not in PHASES:
+            raise ConfigError("config", f"phase = {self.phase!r}", near_names(self.phase, PHASES))
+        if not 0 <= self.seed < 2**32:
+            raise ConfigError("config", f"seed = {self.seed}", f"use a number from 0 to {2**32 - 1}")
+        check_number("anchor_window", self.anchor_window, 2)
+
+
+def build_method_settings(raw: dict[str, Any], composed: dict[str, Any], selectors: list[str]) -> MethodSettings:
+    """Resolve the recipe, and check the method's settings.
+
+    Args:
+        raw: all settings, unresolved, with the chosen domain.
+        composed: all settings as plain values.
+        selectors: the names of the edit, if there is one, and of the family.
+
+    Raises:
+        ConfigError: the first invalid setting.
+    """
+    recipes = resolve_recipes(raw, RECIPE, selectors, on_mesh=False)
+    return MethodSettings(
+        phase=convert_value(str, composed.get("phase"), "phase"),
+        seed=convert_value(int, composed.get("seed"), "seed"),
+        anchor=convert_value(int | None, composed.get("anchor"), "anchor"),
+        anchor_window=convert_value(int | None, composed.get("anchor_window"), "anchor_window"),
+        domain=convert_value(Domain, recipes["domain"]["name"], "domain"),
+        recipe=build_recipe(recipes),
+        trainer=TrainerConfig.from_settings(composed["trainer"], composed.get("callbacks") or {}),
+        logger=parse_loggers(composed.get("logger") or {}),
+        composed=composed | recipes,
+    )
