@@ -15,7 +15,7 @@ from test_machines import machine_with
 from tiny import CPU, ROOT, tiny_edited, tiny_recipe
 from wandb_files import read_run
 
-from tempcons.consistency import driver
+from tempcons.consistency.additions import start
 from tempcons.consistency.pairs import AnchorPairDataModule
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.networks.device import pick_device
@@ -56,8 +56,8 @@ def test_a_task_of_another_rank_logs_its_own_run(tmp_path, monkeypatch, caplog, 
 def test_phases_stay_cached_if_the_calm_codes_round_differently(tmp_path, monkeypatch):
     recipe = tiny_recipe(mapper="motion", mapper_init="calm", lambda_target=1.0)
     first = phases_of(tiny_edited(), recipe, tmp_path).run()
-    solve = driver.calm_residuals
-    monkeypatch.setattr(driver, "calm_residuals", lambda video: solve(video) + 1e-3)
+    solve = start.calm_residuals
+    monkeypatch.setattr(start, "calm_residuals", lambda video: solve(video) + 1e-3)
     second = phases_of(tiny_edited(), recipe, tmp_path).run()
     assert second["phase1"].folder == first["phase1"].folder
     assert second["phase2"].folder == first["phase2"].folder

@@ -19,6 +19,7 @@ r_factor: 0.1
 # Each step pulls the weights back towards the original ones, by weight_decay times lambda_r. Muon's steps have the same
 # length whatever the loss is, so without this decay a larger lambda_r wouldn't reduce the drift.
 weight_decay: 1.2e-4
+max_r_weight: 20.0  # a larger lambda_r raises only the decay, because a stronger L_r makes those steps overshoot
 lambda_m: 0.0
 lambda_l1: 1.0
 lambda_target: 200.0

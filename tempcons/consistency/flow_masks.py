@@ -90,7 +90,7 @@ class FlowMaskCallback(pl.Callback):
         >>> codes = torch.randn(1, 4, 8, 8) + 0.1 * torch.randn(4, 4, 8, 8)
         >>> phases = tempcons.prepare_phases(generator, codes)
         >>> callback = tempcons.FlowMaskCallback(tempcons.DISFlow(), size=64, recipe=phases.recipe)
-        >>> pl.Trainer(callbacks=[callback]).fit(phases.latent_phase(), phases.pairs())  # doctest: +SKIP
+        >>> pl.Trainer(devices=1, callbacks=[callback]).fit(phases.latent_phase(), phases.pairs())  # doctest: +SKIP
     """
 
     def __init__(self, flow: FlowNetwork, size: int, recipe: Recipe) -> None:

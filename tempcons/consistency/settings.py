@@ -106,6 +106,7 @@ class Recipe:
     regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number
     # each step of phase 2 pulls the weights back towards the original ones, by this times lambda_r
     weight_decay: float = 0.0
+    max_r_weight: float | None = None  # with a weight decay, a larger lambda_r than this raises only that decay
     first_layer: int  # the first synthesis convolution that phase 2 tunes; 0 for all
     last_layer: int | None = None  # the last one that it tunes, in both domains; None for all
     frozen_share: float  # fraction of the synthesis layers, counted from the last, that is frozen out-of-domain
@@ -147,6 +148,17 @@ class Recipe:
                 raise ConfigError("config", f"{name}.warm_up = {phase.warm_up}", "use a fraction from 0 to 1")
             if not 0 < phase.patch <= 1:
                 raise ConfigError("config", f"{name}.patch = {phase.patch}", "use a fraction above 0, and at most 1")
+
+    @property
+    def r_weight(self) -> float:
+        """The weight of L_r. In the paper, that is ``lambda_r``.
+
+        Muon's steps have a fixed length. If L_r outweighs the other losses, the steps follow the directions that change
+        the image most, and overshoot. The generator then drifts further, so a recipe with Muon limits this weight.
+        """
+        if self.max_r_weight is None or not self.weight_decay:
+            return self.lambda_r
+        return min(self.lambda_r, self.max_r_weight)
 
     def differences_from(self, other: "Recipe") -> dict[str, Any]:
         """Return the plain values of those settings that another recipe doesn't share."""

@@ -27,7 +27,7 @@ from tempcons.run.metrics.crops import cached_measurements
 # Settings that only one phase reads. The other's cache key omits them, so a sweep over lambda_r runs phase 1 once.
 ONLY_PHASE1 = ("alpha", "lambda_rf", "mapper", "mapper_init", "thumbnails", "target_pixels", "fixed_anchor", "phase1")
 ONLY_PHASE2 = (
-    *("lambda_r", "r_factor", "lambda_m", "outside_power", "regularise_every", "weight_decay"),
+    *("lambda_r", "r_factor", "lambda_m", "outside_power", "regularise_every", "weight_decay", "max_r_weight"),
     *("first_layer", "last_layer", "frozen_share", "phase2"),
 )
 # Settings that neither reads: a label, and what a run does before and after them.

@@ -276,3 +276,8 @@ def test_moving_noise_maps_are_tuned_only_with_their_learning_rate(tmp_path, noi
         len(old) for old, new in zip(generator.const_noises(), tuned.const_noises(), strict=True) if not old.equal(new)
     ]
     assert changed == ([3] if noise_lr else [])
+
+
+@pytest.mark.parametrize(("lambda_r", "decay", "weight"), [(5.0, 1e-4, 5), (200.0, 1e-4, 20), (200.0, 0.0, 200)])
+def test_the_weight_of_l_r_is_limited_only_where_the_decay_takes_over(lambda_r, decay, weight):
+    assert tiny_recipe(lambda_r=lambda_r, weight_decay=decay, max_r_weight=20.0).r_weight == weight
