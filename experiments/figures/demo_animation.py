@@ -16,8 +16,11 @@ from tempcons.networks.weights import registry
 from tempcons.video.read import probe, read_pyav
 
 EDIT = "nada_sketch"  # as in make demo
-INVERSION = "inversion=encoder"  # each frame by itself, as in the paper; the default flickers too little to show here
-PHASES = {"frame by frame": "direct", "tempcons": "result"}  # captions of the videos in a run's report
+# The caption of each video in a run's report, by the run's inversion. PTI starts from a separate code for each frame.
+PANELS = {
+    "pti": {"direct": "direct edit, inversion=pti"},
+    "joint": {"direct": "direct edit, default inversion", "result": "tempcons, default inversion"},
+}
 FRAMES = range(10, 34)  # he begins to smile
 COLUMNS = slice(140, 500)  # a square around the head
 FACE = slice(70, 310), slice(185, 425)  # a square, so close that the flicker shows
@@ -40,13 +43,15 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("arguments", nargs="+", help="the file to write, and settings as for train.py")
     [out], settings = split_settings(parser.parse_args().arguments)
-    settings = [INVERSION, *settings, f"clip.start={FRAMES.start}", f"clip.num_frames={len(FRAMES)}"]
+    settings = [*settings, f"clip.start={FRAMES.start}", f"clip.num_frames={len(FRAMES)}"]
     columns = [read_tiles(registry.require(["demo-clip"])["demo-clip"], FRAMES, "source", FACE)]
-    manifest = json.loads(tempcons.edit("demo", EDIT, *settings).video.with_name("manifest.json").read_bytes())
-    [folder] = (Path(step["path"]) for step in manifest["steps"] if step["step"] == "full_frames")
-    columns += [
-        read_tiles(folder / f"{name}.mp4", range(len(FRAMES)), caption, FACE) for caption, name in PHASES.items()
-    ]
+    for inversion, captions in PANELS.items():
+        untrained = [] if "result" in captions else ["phase1.steps=0", "phase2.steps=0"]
+        run = tempcons.edit("demo", EDIT, f"inversion={inversion}", *settings, *untrained)
+        manifest = json.loads((run.folder / "manifest.json").read_bytes())
+        [folder] = (Path(step["path"]) for step in manifest["steps"] if step["step"] == "full_frames")
+        for name, caption in captions.items():
+            columns.append(read_tiles(folder / f"{name}.mp4", range(len(FRAMES)), caption, FACE))
     first, *rest = map(Image.fromarray, np.concatenate(columns, axis=2)[:, :, :-GAP_PX])
     first.save(out, save_all=True, append_images=rest + rest[-2::-1], duration=FRAME_MS, loop=0, quality=70)
 

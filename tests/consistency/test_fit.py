@@ -268,8 +268,10 @@ def test_an_own_trainer_gives_the_callback_and_saves_the_recipe_as_plain_values(
     phases = phases_of(tiny_edited(), tiny_recipe(lambda_r=7.0), tmp_path)
     module = getattr(phases, create)()
     callback = copy.copy(module.flow_masks)
-    trainer = pl.Trainer(accelerator="cpu", max_steps=1, callbacks=[callback], default_root_dir=tmp_path)
-    trainer.fit(module, phases.pairs(validates=False))
+    trainer = pl.Trainer(
+        accelerator="cpu", max_steps=1, log_every_n_steps=1, callbacks=[callback], default_root_dir=tmp_path
+    )
+    trainer.fit(module, phases.pairs())
     assert module.flow_masks is callback
     assert module.hparams.lambda_r == 7
     checkpoint = torch.load(trainer.checkpoint_callback.best_model_path, weights_only=True)

@@ -77,6 +77,7 @@ OF_PHASE1 = """
 """
 OF_PHASE2 = """
     lambda_r=900 r_factor=90 weight_decay=0.01 lambda_m=900 outside_power=3 regularise_every=1 first_layer=1
+    max_r_weight=1
     last_layer=6 frozen_share=0.2 phase2.lr=0.01 phase2.epochs=2 phase2.schedule=constant phase2.kernel_lr=0.1
     phase2.noise_lr=0.1 phase2.steps=1 phase2.growth=0.5 phase2.patch=0.5 phase2.warm_up=1 phase2.divide_steps=true
 """
@@ -131,7 +132,7 @@ WITHOUT_EFFECT = {
 WITHOUT_CASE = {
     "no stage reads them": "logger output sweep dry_run render.layer render.keep_depth render.keep_location",
     "they are labels": "trainer.name family.name edit.name edit.description",
-    "they reach a run only as values of other settings": "budget domain family.calibration people",
+    "they reach a run only as values of other settings": "budget domain family.calibration family.inversion people",
     "they choose hardware, which changes only the rounding": "trainer.accelerator trainer.num_threads trainer.workers",
     "the tiny networks offer no other value": "family.generator family.size family.flow.weights metrics.identity",
     "they belong to an edit's file, which edit=... changes": "edit.layer edit.mobile edit.ffhq",
