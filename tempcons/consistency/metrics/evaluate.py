@@ -28,6 +28,7 @@ LONG_STEP = 4  # e_long compares the anchor with every fourth frame
 MIN_CONTRAST = 2  # intensity range (0 to 255) up to which a frame counts as a single colour
 SOURCE_FLOW_PX = 256  # the longer side at which runs measure e_warp_lai2018
 KEPT_FLOW_PIXELS = 128 * 256**2  # This much of the source's flow (75 MB) is kept for the next video.
+KEPT_FEATURE_PIXELS = 80 * 256**2  # So are this many pixels' LPIPS features (210 MB), while a table is measured.
 
 ERRORS = ("e_warp", "e_warp_lai2018")
 # Each metric that is relative to the direct edit, and the absolute one from which it is computed.
@@ -91,6 +92,12 @@ class Evaluator:
         move_networks(device, *self.flows, self.perceptual)
         self.device = device
         return self
+
+    def for_several_videos(self) -> Evaluator:
+        """Return a copy that keeps the direct edit's LPIPS features from one video to the next, as far as they fit."""
+        height, width = self.direct.size
+        kept = self.direct.positions[: KEPT_FEATURE_PIXELS // (height * width)].tolist()
+        return replace(self, direct_features=dict.fromkeys(kept) | self.direct_features)
 
     @cached_property
     def neighbours(self) -> list[Pair]:

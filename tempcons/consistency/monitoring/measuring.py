@@ -49,20 +49,17 @@ class Measurements:
             skipped=blank_frames(direct),
         )
 
-    def absolute(self, frames: Frames, name: str) -> VideoMetrics:
-        """Return the absolute metrics of a video, given its frames at the table's positions."""
-        return self._measure(self.evaluator.to(self.device), frames, name)
-
     @cached_property
     def direct(self) -> VideoMetrics:
         """The absolute metrics of the direct edit."""
-        return self.absolute(self.evaluator.direct, "direct")
+        return self._measure(self.evaluator.to(self.device), self.evaluator.direct, "direct")
 
     def table(self, videos: Mapping[str, Frames]) -> dict[str, VideoMetrics]:
         """Measure videos relative to the direct edit, with rows by frame id, and warn of what was left out."""
         table = {}
+        evaluator = self.evaluator.to(self.device).for_several_videos()
         for name, frames in track(videos.items(), "measuring", len(videos)):
-            metrics = self.direct if name == "direct" else self.absolute(frames, name)
+            metrics = self.direct if name == "direct" else self._measure(evaluator, frames, name)
             rows = [row | {"frame": self.frame_ids[row["frame"]]} for row in metrics.per_frame]
             table[name] = VideoMetrics(metrics.summary, rows, metrics.problem).relative_to(self.direct)
             for note in omissions(name, table[name]):

@@ -62,16 +62,16 @@ def kept_motion(
         geometry: the geometry of the source's frames.
         pairs: indices of neighbouring frames.
     """
-    everything = [source, *videos.values()]
 
     def products(pair: tuple[int, int]) -> np.ndarray:
-        flows = np.stack([_face_flow(frames, pair) for frames in everything])
-        return flows @ flows[0]
+        real = _face_flow(source, pair)
+        flows = [real if frames is source else _face_flow(frames, pair) for frames in videos.values()]
+        return np.stack([real, *flows]) @ real
 
-    own, *shared = sum(in_threads(products, pairs), np.zeros(len(everything))).tolist()
+    own, *shared = sum(in_threads(products, pairs), np.zeros(1 + len(videos))).tolist()
     closed = closed_eyes(lid_gaps(geometry.points))
     depth = _blink_depth(source, geometry, closed)
-    depths = [_blink_depth(frames, geometry, closed) for frames in videos.values()]
+    depths = [depth if frames is source else _blink_depth(frames, geometry, closed) for frames in videos.values()]
     return {
         name: {"followed": safe_ratio(product, own), "blinks": safe_ratio(own_depth, depth)}
         for name, product, own_depth in zip(videos, shared, depths, strict=True)

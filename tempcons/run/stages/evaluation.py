@@ -65,6 +65,7 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
     baselines = run_baselines(config, edited, geometry, person.latents, context.without_logging())
     measured = {**videos, **baselines}
     measured |= _controls(whole, indices, config, context)
+    measured[SOURCE] = edited.aligned
     metrics = measurements.table(measured)
     if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on reference frames
         metrics = with_kept_motion(metrics, measured, geometry, evaluator.neighbours, edited.aligned, context.cache)
@@ -82,15 +83,15 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
 
 
 def _controls(whole: PhaseResults, indices: np.ndarray, config: Config, context: Context) -> dict[str, Frames]:
-    """Return the measured frames of the source, of the direct edit with the motion step, and of optional controls."""
-    edited = measured_part(whole, indices).edited
+    """Return the measured frames of the direct edit with the motion step, and of the optional controls."""
     videos = {}
     if config.metrics.controls:
+        edited = measured_part(whole, indices).edited
         videos = controls(edited, config.recipe if whole.phases else None, context)
     if MOVED in whole.phases:
         warped, _ = CachedPhases.of(whole.edited, config.recipe, context).moved(whole.edited.frames)
         videos[WARP] = warped.select(indices)
-    return videos | {SOURCE: edited.aligned}
+    return videos
 
 
 def _add_changes_of_phases(
