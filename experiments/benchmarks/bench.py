@@ -90,7 +90,8 @@ def timed_filter(name: str, settings: Sequence[str], runs: int) -> pd.DataFrame:
         raise ConfigError("bench", "--apply needs a clip", "give --clip or clip.path=VIDEO")
     others = [setting for setting in settings if not setting.startswith("clip.path=")]
     command = ["paint", clips[0], name] if Path(name).suffix == ".png" else ["apply", name, clips[0]]
-    applied, transcoded = [], []
+    applied = []
+    transcoded = []
     compile_package(ROOT)
     for _ in range(runs):
         with TemporaryDirectory() as folder:

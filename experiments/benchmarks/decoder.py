@@ -52,7 +52,8 @@ def read_small(path: Path) -> np.ndarray:
     scale = min(frames.shape[1] / HEIGHT, frames.shape[2] / WIDTH)
     height = int(scale * HEIGHT)
     width = int(scale * WIDTH)
-    top, left = (frames.shape[1] - height) // 2, (frames.shape[2] - width) // 2
+    top = (frames.shape[1] - height) // 2
+    left = (frames.shape[2] - width) // 2
     parts = frames[:, top : top + height, left : left + width]
     return np.stack([cv2.resize(part, (WIDTH, HEIGHT), interpolation=cv2.INTER_AREA) for part in parts])
 

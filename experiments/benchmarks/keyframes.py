@@ -56,7 +56,8 @@ def read_frames(path: Path) -> list[np.ndarray]:
 
 def score_frames(*videos: list[np.ndarray]) -> pd.DataFrame:
     """Return ``reached`` and ``spill`` for each frame of a source, our result and the reference."""
-    rows, threshold = [], None
+    rows = []
+    threshold = None
     for frames in zip(*videos, strict=False):
         small = (cv2.resize(frame, (SCORE_PX, SCORE_PX), interpolation=cv2.INTER_AREA) for frame in frames)
         source, ours, theirs = (blur(frame.astype(np.float32), 1.5) for frame in small)
@@ -126,7 +127,8 @@ def score_lips(heads: list[Head], *videos: list[np.ndarray]) -> dict[str, float]
 def run_case(folder: Path, case: str, out: Path) -> tuple[dict[str, object], np.ndarray]:
     """Paint one clip; return its scores, and its row of the sheet."""
     name, *frame_ids = case.split(":")
-    source, pictures = folder / f"{name}_source.mp4", [folder / f"{name}_keyframe.png"]
+    source = folder / f"{name}_source.mp4"
+    pictures = [folder / f"{name}_keyframe.png"]
     reference = read_frames(folder / f"{name}_reference.mp4")
     for frame_id in frame_ids:
         pictures.append(out / f"{name}_{frame_id}.png")

@@ -174,7 +174,8 @@ def steady_jobs(options: Options) -> Iterator[Job]:
 def steady_table(rows: pd.DataFrame) -> str:
     """Format the median of each method that we ran, and our worst figures, with errors as fractions of the edit's."""
     videos = by_video(rows)
-    edit, cells = videos["edit"], {}
+    edit = videos["edit"]
+    cells = {}
     for name in "ffmpeg deflicker", "ffmpeg tmedian", STEADY:
         videos[name][["near", "far"]] /= edit[["near", "far"]]
         cells[f"{name}, median"] = dict(videos[name].median())

@@ -64,7 +64,8 @@ class Measurement:
         threads = {} if job.is_timed else {"OMP_NUM_THREADS": "1"}  # results depend on their number
         with (folder / LOG).open("w", encoding="utf-8") as log:
             for arguments in job.commands(folder):
-                command, variables = [sys.executable, *arguments], os.environ | threads
+                command = [sys.executable, *arguments]
+                variables = os.environ | threads
                 if subprocess.run(command, cwd=ROOT, env=variables, stdout=log, stderr=log, check=False).returncode:
                     return folder / LOG
         with FileLock(self.out / f"{table}.lock"):

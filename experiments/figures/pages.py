@@ -20,7 +20,8 @@ def with_origin(table: Table, rows: pd.DataFrame) -> str:
         clips = rows.groupby("clip").frames.max().astype(int)
         named = ", ".join(f"`{clip}` ({frames} frames)" for clip, frames in clips.items())
         parts += [named if len(clips) <= MAX_NAMED_CLIPS else f"{len(clips)} clips, up to {clips.max()} frames of each"]
-    parts += [f"`{table.command}`"] if table.command else []
+    if table.command:
+        parts += [f"`{table.command}`"]
     for machine, commits in rows.groupby("machine").commit.unique().items():
         parts += [f"commit {' and '.join(commits)}, on {machine}"]
     parts += [f"raw results: [{table.name}](../experiments/figures/raw/{table.name}.csv)"]

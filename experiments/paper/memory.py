@@ -105,7 +105,9 @@ def calculate(config: Config) -> dict[str, float]:
 
 def run_stages(config: Config, lpips: FeatureDistance) -> Iterator[str]:
     """Run each memory-intensive stage, and yield its name when it is done."""
-    family, recipe, full_size = config.family, config.recipe, config.family.size or 1024
+    family = config.family
+    recipe = config.recipe
+    full_size = config.family.size or 1024
     assert family.flow.size
     assert isinstance(config.inversion, PTI)
     pivotal = config.inversion.pivotal

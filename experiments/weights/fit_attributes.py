@@ -71,7 +71,8 @@ def main() -> None:
         features = in_batches(partial(attribute_features, name, load_own_encoder()[0]), portraits)
         labels = hat_labels(siglip, features) if name == "hat" else torch.tensor([LABELS[name](row) for row in rows])
         weights[name] = fit_classifier(features[HELD_OUT:, :-1], labels[HELD_OUT:].float())
-        predicted, truth = features[:HELD_OUT] @ weights[name] > 0, labels[:HELD_OUT]
+        predicted = features[:HELD_OUT] @ weights[name] > 0
+        truth = labels[:HELD_OUT]
         print(
             f"{name}: detects {predicted[truth].sum()} of {truth.sum()}, "
             f"false positives {predicted[~truth].sum()} of {(~truth).sum()}"

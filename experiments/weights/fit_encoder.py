@@ -79,7 +79,8 @@ def train(x: Tensor, start: Tensor, photographs: Tensor, proxy: Thumbnails, fami
 
     ``start`` is their codes (N, levels, D). The map has no bias, which would move all codes towards blurred faces.
     """
-    generator, levels = family.generator, start.shape[1]
+    generator = family.generator
+    levels = start.shape[1]
     typical = typical_codes(generator)
     _, singular_values, axes = torch.svd_lowrank(x, COMPONENTS)
     axes = axes / singular_values**WHITENING

@@ -45,7 +45,8 @@ def sample_codes(generator: MobileStyleGAN, mean: Tensor, portraits: Path, count
 @torch.no_grad()
 def render_samples(generator: MobileStyleGAN, codes: Tensor) -> Samples:
     """Return features (N, C, S / 2, S / 2) and images (N, 3, S, S) in half precision, and the codes."""
-    features, images = [], []
+    features = []
+    images = []
     last = generator.blocks[int(math.log2(HEAD_SIZE)) - 4]
     with last.register_forward_hook(lambda block, inputs, output: features.append(output.half())):
         for code in codes.split(1):

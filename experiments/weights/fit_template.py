@@ -78,7 +78,9 @@ def force_edge(uv: np.ndarray, triangles: list[list[int]], start: int, end: int)
         first, second = (triangle for triangle in triangles if a in triangle and b in triangle)
         c, d = {*first, *second} - {a, b}
         if cross(a, b, c, d):  # else the two triangles aren't convex together
-            first[:], second[:], (a, b) = [c, d, a], [c, d, b], (c, d)
+            first[:] = [c, d, a]
+            second[:] = [c, d, b]
+            a, b = (c, d)
         if cross(start, end, a, b):
             crossing.append((a, b))
 

@@ -52,7 +52,8 @@ def random_crop(code: Tensor, features: Tensor, image: Tensor) -> tuple[Tensor, 
     """Crop the same random square from features and image."""
     top, left = torch.randint(-1, FEATURE_SIZE - CROP + 2, (2,)).clamp(0, FEATURE_SIZE - CROP).tolist()
     if torch.rand(1) < FACE_CROP_FRACTION:
-        top, left = 10 + top % 4, 7 + left % 3
+        top = 10 + top % 4
+        left = 7 + left % 3
     feature_crop, image_crop = (
         x[..., scale * top : scale * (top + CROP), scale * left : scale * (left + CROP)]
         for x, scale in ((features, 1), (image, SIZE // FEATURE_SIZE))

@@ -52,7 +52,8 @@ def sample_levels(generator: FaceGenerator, mean: Tensor, count: int) -> Tensor:
 
 def write_shard(path: Path, generator: FaceGenerator, mean: Tensor, network: nn.Module) -> None:
     """Render a shard of images, and write their codes and SigLIP features."""
-    codes, features = [], []
+    codes = []
+    features = []
     for _ in range(SHARD_SIZE // BATCH):
         levels = sample_levels(generator, mean, BATCH)
         images = generator.synthesis(levels.repeat_interleave(torch.tensor(LEVELS), dim=1)).clamp(-1, 1)

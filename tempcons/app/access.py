@@ -89,7 +89,8 @@ class Access:
 
 def _is_from_other_site(request: web.Request) -> bool:
     """Check the host against DNS rebinding, and the fetch metadata too: embedded media and frames send no Origin."""
-    origin, header = f"http://{request.host}", request.headers.get
+    origin = f"http://{request.host}"
+    header = request.headers.get
     try:
         if urlsplit(origin).hostname not in LOCAL or header("Origin", origin) != origin:
             return True

@@ -131,7 +131,8 @@ class Export:
         if self.plan.run is not None:
             file = await self._run_pipeline(self.plan.run, folder)
             commands.append([f"clip.path={name}", *self._workspace.options.arguments, *self.plan.run])
-            commands[0] += [f"--config-dir={stored}"] if self.plan.styles else []
+            if self.plan.styles:
+                commands[0] += [f"--config-dir={stored}"]
         for number, filter_pass in enumerate(self.plan.passes, 1):
             if self._is_stopped:
                 break

@@ -63,7 +63,8 @@ def _bake(footage: Footage, picture: Path, earlier: Painting | None, frames: tup
 
 def timeline_marks(painting: Baked) -> dict[str, Any]:
     """Return the ids of the keyframes, and the poorly covered stretches among the frames that were shown so far."""
-    by_frame, poor = painting.coverage.by_frame, []
+    by_frame = painting.coverage.by_frame
+    poor = []
     for first, last in painting.coverage.poor_spans():
         worst = min(range(first, last + 1), key=lambda frame_id: by_frame.get(frame_id, 1))
         poor.append({"first": first, "last": last, "worst": worst})

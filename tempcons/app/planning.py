@@ -28,7 +28,8 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
     Raises:
         TempconsError: no edits, a span outside the part, or edits that can't be made or combined.
     """
-    library, part = session.workspace.library, session.part
+    library = session.workspace.library
+    part = session.part
     if not any(choices for _, choices in edits):
         raise InputError("page", "First choose an edit")
     if not span.weights(session.clip.timestamps_s[part]).any():
@@ -48,7 +49,8 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
         people = ",".join(f"{'+'.join(map(str, choices))}@{place}" for place, choices in by_run.items())
         run = [f"edit.stack=[{','.join(map(str, by_run['']))}]", _face_argument(session)] if "" in by_run else []
         run = run or [f"people=[{people}]"]
-        run += [] if is_best else ["draft=true"]
+        if not is_best:
+            run += ["draft=true"]
         run += span_arguments(span)
     labels = [library.label(choice.name) for _, choices in edits for choice in choices]
     layers = [len(choices) for choices in by_run.values()]

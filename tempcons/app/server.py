@@ -119,7 +119,8 @@ class Server:
         A prompt needs the text model, which is fetched if it is missing. With ``ask``, the answer is its size instead.
         """
         bundled = [tile for tile in self.workspace.library.tiles.values() if tile.section != OWN]
-        text, family = request.query["text"], self.options.family
+        text = request.query["text"]
+        family = self.options.family
         tiles = tiles_for_text(text, bundled)
         reading = parse_text(text, edit_names(bundled))
         answer = {"tiles": [asdict(tile) for tile in tiles], "shown": True, "notes": reading.notes}

@@ -51,7 +51,8 @@ def sliders(family: str) -> list[Slider]:
         if source.get("weights") and source.get(TARGET) in EDITORS:
             is_style[values["name"]] = EDITORS[source[TARGET]].domain == "out"
     opposites = {plus: minus for plus, minus in OPPOSITES.items() if is_style.keys() >= {minus, plus}}
-    order, result = [*KNOWN, *is_style], []
+    order = [*KNOWN, *is_style]
+    result = []
     for name in sorted(is_style.keys() - opposites.values(), key=lambda name: (is_style[name], order.index(name))):
         minus = opposites.get(name, "")
         title, low, high = title_and_range(name)

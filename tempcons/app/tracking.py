@@ -111,7 +111,8 @@ class PersonTracker:
         if not self._tracked and index != self._subject.first_frame:
             self.at(self._subject.first_frame)
         if index not in self._tracked:
-            steps, self._pass = self._pass, None  # an error ends the pass
+            steps = self._pass
+            self._pass = None  # an error ends the pass
             if steps is None or not self._next <= index <= self._next + MAX_GAP:
                 steps = self._track_from(index)
             while index not in self._tracked:

@@ -97,7 +97,8 @@ class StreamedFrames:
 
     def _read(self, position: int) -> np.ndarray:
         with self._lock:
-            cursor, self._cursor = self._cursor, None  # a decoder that raises can't be reused
+            cursor = self._cursor
+            self._cursor = None  # a decoder that raises can't be reused
             if cursor is not None and 0 <= position - cursor[0] <= self.max_skip:
                 current, pixels, frames = cursor
             else:

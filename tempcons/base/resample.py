@@ -39,7 +39,8 @@ def render_warped(
     window = slice(*window[0].indices(size[0])[:2]), slice(*window[1].indices(size[1])[:2])
     with torch.autocast(flows.device.type, enabled=False):
         across, down = F.interpolate(flows.float(), size, mode="bilinear")[(..., *window)].unbind(1)
-    across, down = size[1] * across, size[0] * down
+    across = size[1] * across
+    down = size[0] * down
     reach = MARGIN + math.ceil(across.abs().maximum(down.abs()).nan_to_num(0, 0, 0).max().item())
     rows, columns = (_widened(part, reach, side) for part, side in zip(window, size, strict=True))
     images = render(rows, columns)

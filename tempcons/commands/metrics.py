@@ -16,7 +16,8 @@ from tempcons.video.images import separate_videos
 def main(argv: Sequence[str] | None = None) -> None:
     """Run the command."""
     parser = new_parser("metrics", __doc__)
-    add, flows = parser.add_argument, ["dis", "farneback", "raft", "raft-large"]
+    add = parser.add_argument
+    flows = ["dis", "farneback", "raft", "raft-large"]
     add("videos", nargs="+", metavar="VIDEO", help="video files, folders of videos, or folders of one clip's frames")
     add("--reference", nargs="+", default=[], help="the direct edit of each video, or one for all")
     add("--input", nargs="+", default=[], help="the source of each video, or one for all; adds e_warp_lai2018")

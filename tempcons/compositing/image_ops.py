@@ -47,8 +47,11 @@ def guided_filter(guide: np.ndarray, mask: np.ndarray, radius: float, eps: float
     rr, rg, rb, gg, gb, bb = (covariance(i, j) for i in range(3) for j in range(i, 3))
     red, green, blue = (covariance(i, 3) for i in range(3))
     # Gaussian elimination of the 3 x 3 system in all pixels at once.
-    g_factor, b_factor = rg / rr, rb / rr
-    gg, gb, green = gg - g_factor * rg, gb - g_factor * rb, green - g_factor * red
+    g_factor = rg / rr
+    b_factor = rb / rr
+    gg = gg - g_factor * rg
+    gb = gb - g_factor * rb
+    green = green - g_factor * red
     slope_b = (blue - b_factor * red - gb / gg * green) / (bb - b_factor * rb - gb / gg * gb)
     slope_g = (green - gb * slope_b) / gg
     slope_r = (red - rg * slope_g - rb * slope_b) / rr

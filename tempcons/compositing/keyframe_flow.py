@@ -81,7 +81,8 @@ def spread(values: np.ndarray, weights: np.ndarray, stiffness: float) -> np.ndar
         levels.append((cv2.pyrDown(levels[-1][0]), cv2.pyrDown(levels[-1][1])))
     smooth = np.zeros_like(levels[-1][0])
     for level in range(len(levels) - 1, 0, -1):
-        (total, weight), pull = levels[level], stiffness / 3 ** (level - 1)
+        total, weight = levels[level]
+        pull = stiffness / 3 ** (level - 1)
         smooth = (total + pull * smooth) / (weight[..., None] + pull)
         smooth = cv2.pyrUp(smooth, dstsize=levels[level - 1][1].shape[::-1])
     return smooth

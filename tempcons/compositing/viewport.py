@@ -65,7 +65,8 @@ class Viewport:
     def trimmed(self, mask: np.ndarray) -> tuple[Viewport, tuple[slice, slice]]:
         """Return the bounding box of a uint8 mask (h, w) as a viewport, and its rows and columns on this grid."""
         left, top, width, height = cv2.boundingRect(mask)
-        x, y = left * self.step, top * self.step
+        x = left * self.step
+        y = top * self.step
         size = min(height * self.step, self.size[0] - y), min(width * self.step, self.size[1] - x)
         return Viewport(self.left + x, self.top + y, size, self.step), np.s_[top : top + height, left : left + width]
 
@@ -88,8 +89,10 @@ class Viewport:
 
     def downsample(self, image: np.ndarray) -> np.ndarray:
         """Average an image (H, W, ...) over the cells of the grid, giving (h, w, ...)."""
-        (height, width), (rows, columns) = self.size, self.grid
-        bottom, right = rows * self.step - height, columns * self.step - width
+        height, width = self.size
+        rows, columns = self.grid
+        bottom = rows * self.step - height
+        right = columns * self.step - width
         padded = cv2.copyMakeBorder(image, 0, bottom, 0, right, cv2.BORDER_REFLECT)
         return cv2.resize(padded, (columns, rows), interpolation=cv2.INTER_AREA)
 

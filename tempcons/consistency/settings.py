@@ -18,7 +18,7 @@ MapperInit = Literal["zero", "random", "solved", "calm"]
 PHASE_NAMES = ("phase1", "phase2")
 OWN_TERMS = ("photo", "eps", "rf", "r", "m", "target", "sharp")  # names of the bundled losses in logs
 PHASES = ("direct", "latent", "generator", "both", "full")  # the values of the setting ``phase``
-# The section of the logged settings that names the inversion, and those values of the recipe that a run had to replace.
+# The section of the logged settings that names the inversion, the precision, and the recipe's replaced values.
 USED = "used"
 
 

@@ -26,7 +26,8 @@ def to_w_plus(direction: Tensor, generator: ImageGenerator, rows: Sequence[int] 
     Raises:
         WeightsError: any other shape (rows are never padded or dropped), or a row that doesn't exist.
     """
-    count, width = generator.n_latent, generator.style_dim
+    count = generator.n_latent
+    width = generator.style_dim
     shapes = [(width,), (1, width), (count, width), (1, count, width)]
     if tuple(direction.shape) not in shapes:
         known = ", ".join(map(str, shapes))

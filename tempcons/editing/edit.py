@@ -65,7 +65,8 @@ def edit(
         """
         weight = load_state(folder / NOISE_WEIGHT_FILE)[0]["kept"]
         base = copy.deepcopy(kept_noise.attenuate_noise(latents.generator, family.generator, weight)).cpu()
-        codes, generator = latents.codes, base
+        codes = latents.codes
+        generator = base
         for part_edit in edits:
             codes, generator = part_edit.apply(codes, generator)
         return base, codes, generator

@@ -74,7 +74,8 @@ def _parse_single(values: dict[str, Any], family: str, catalogue: Catalogue, whe
     unused_names = set(EDITOR_SETTINGS) - set(component.parameters())  # a run warns of these settings later
     settings = {name: value for name, value in editor_values.items() if name not in unused_names}
     inherited: dict[str, Any] = {name: edit_values[name] for name in ("source", "target") if name in edit_values}
-    inherited |= {"strength": definition["strength"]} if "strength" in definition else {}
+    if "strength" in definition:
+        inherited |= {"strength": definition["strength"]}
     _check_names(settings.keys() - (values.get(family) or {}).keys(), component, where)
     definition["editor"] = Component(settings, component.where).build(Editor, **inherited)
     edit_values = {"name": type(definition["editor"]).__name__} | edit_values
@@ -115,11 +116,13 @@ def _stack_item(item: str, shared: dict[str, Any], catalogue: Catalogue) -> list
 def _parts(requests: Sequence[Request], shared: dict[str, Any], catalogue: Catalogue) -> list[dict[str, Any]]:
     parts = []
     for request in requests:
-        edit, is_prompt = request.edit, request.is_prompt
+        edit = request.edit
+        is_prompt = request.is_prompt
         values = {"name": edit} | _resolved(catalogue.load("edit", "words" if is_prompt else edit), edit)
         factor_of_file = values.get("strength", 1.0) if TARGET in values else 1.0
         values |= {key: shared[key] for key in values if key in shared and key not in ("name", "description")}
-        values |= {"name": edit, "target": edit} if is_prompt else {}
+        if is_prompt:
+            values |= {"name": edit, "target": edit}
         if "???" in values.values():
             raise ConfigError("config", f"edit.stack: {edit} lacks a setting", "add it, as in +edit.file=PATH")
         parts.append(values | {"strength": request.strength * factor_of_file})

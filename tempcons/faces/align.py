@@ -67,7 +67,8 @@ def track_face(clip: Clip, config: AlignConfig, size: int, cache: Cache, commerc
     geometry = estimate_geometry(clip, _lazy_crops(clip.select(positions), tracked, cut_ids, size), cache, survey)
     if not config.steady_s:
         return geometry
-    time_scale, quads = config.steady_s * clip.fps, tracked["quads"]
+    time_scale = config.steady_s * clip.fps
+    quads = tracked["quads"]
     steady = [steady_quads(quads[scene], geometry.points[scene], time_scale) for scene in geometry.aligned.scenes]
     aligned = _lazy_crops(clip.select(positions), tracked | {"quads": np.concatenate(steady)}, cut_ids, size)
     return replace(geometry, aligned=aligned)
@@ -146,7 +147,9 @@ def _track_scene(clip: Clip, landmarks: np.ndarray, scene: np.ndarray, config: A
     ``scene`` holds the scene's positions in the clip. Missing landmarks are interpolated linearly over time; at the
     scene's ends the nearest ones are repeated.
     """
-    points, times, ids = landmarks[scene], clip.timestamps_s[scene], clip.frame_ids[scene]
+    points = landmarks[scene]
+    times = clip.timestamps_s[scene]
+    ids = clip.frame_ids[scene]
     detected = ~np.isnan(points).any((1, 2))
     if not detected.any():
         remedy = "set align.on_missing=keep_original, or trim with clip.start and clip.num_frames"

@@ -76,7 +76,8 @@ def side_px(quads: np.ndarray) -> np.ndarray:
 def crop_to_source(quads: np.ndarray, size: int) -> np.ndarray:
     """Return affine matrices (..., 2, 3) from crop pixels (u, v) to source pixels."""
     origin = quads[..., 0, :]
-    right, down = (quads[..., 3, :] - origin) / size, (quads[..., 1, :] - origin) / size
+    right = (quads[..., 3, :] - origin) / size
+    down = (quads[..., 1, :] - origin) / size
     return np.stack([right, down, origin + (right + down) / 2], axis=-1)
 
 
@@ -139,7 +140,8 @@ def sample(image: np.ndarray, quad: np.ndarray, size: int) -> np.ndarray:
     samples = int(np.clip(np.ceil(side_px(quad) / size), 2, MAX_SAMPLES))
     # The blur of bilinear sampling is negligible in a mean of nine or more samples.
     method = cv2.INTER_CUBIC if samples == 2 else cv2.INTER_LINEAR
-    fine_size, flags = (size * samples, size * samples), method | cv2.WARP_INVERSE_MAP
+    fine_size = (size * samples, size * samples)
+    flags = method | cv2.WARP_INVERSE_MAP
     supersampled = cv2.warpAffine(
         image, crop_to_source(quad, fine_size[0]), fine_size, flags=flags, borderMode=cv2.BORDER_REFLECT_101
     )

@@ -97,7 +97,8 @@ def _run_detector(frame: FrameBuffer, window: Window, quarters: int = 0, zoom: i
     pixels = frame.read((rows, columns), step)
     height, width = pixels.shape[:2]
     side = zoom * max(height, width)
-    top, left = (side - height) // 2, (side - width) // 2
+    top = (side - height) // 2
+    left = (side - width) // 2
     square = cv2.copyMakeBorder(pixels, top, side - height - top, left, side - width - left, cv2.BORDER_CONSTANT)
     image = np.rot90(cv2.resize(square, (INPUT_PX, INPUT_PX), interpolation=cv2.INTER_AREA), quarters)
     logits, offsets = sorted(load_lite(WEIGHTS)(image / np.float32(127.5) - 1), key=np.size)

@@ -98,7 +98,8 @@ class MeshDetection:
 
     def lid_offsets(self) -> np.ndarray:
         """Return offsets (468, 3) in frame pixels that move the mesh's lids onto the image's; 0 without a face."""
-        points, image = self.measurement.points, self.image
+        points = self.measurement.points
+        image = self.image
         if self.presence <= ABSENT:
             return np.zeros_like(points)
         return map_mesh(image.to_frame, refine_lids(image.pixels, map_mesh(image.from_frame, points))) - points

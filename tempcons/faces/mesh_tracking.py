@@ -88,7 +88,8 @@ def measure_mesh(image: np.ndarray, seed: np.ndarray) -> tuple[Measurement, floa
     """Predict the mesh near ``seed``, averaged over a uint8 image (H, W, 3) and its mirror image, and its presence."""
     template = load_template()
     (plain, first), (mirrored, second) = mesh.load_face_mesh().with_mirror(image, mesh.face_window(seed))
-    mirrored, presence = mirrored[template.mirror], (first + second) / 2
+    mirrored = mirrored[template.mirror]
+    presence = (first + second) / 2
     points = (plain + mirrored) / 2
     pose = template.pose_of(points)
     error = np.linalg.norm((plain - mirrored)[:, :2], axis=1).mean() / pose.scale
@@ -253,7 +254,8 @@ class MeshSmoother:
             coupling = step.weights[:, None]
             offset = (self._rhs - coupling * step.motion) / (self._diagonal + coupling)
             gain = coupling / (self._diagonal + coupling)
-            diagonal, rhs = diagonal + coupling * (1 - gain), rhs + coupling * (step.motion + offset)
+            diagonal = diagonal + coupling * (1 - gain)
+            rhs = rhs + coupling * (step.motion + offset)
             if self._unreleased:
                 self._eliminated.append((offset, gain))
         self._diagonal = diagonal

@@ -53,7 +53,8 @@ class PoseFitter:
         moments = self._moments @ points
         singular, u, vt = cv2.SVDecomp(moments[:3].T)
         if cv2.determinant(u @ vt) < 0:  # turn a reflection into a rotation
-            u[:, 2], singular[2] = -u[:, 2], -singular[2]
+            u[:, 2] = -u[:, 2]
+            singular[2] = -singular[2]
         rotation = u @ vt
         scale = max(float(singular.sum()) / self._variance, 1e-9)
         return Pose(rotation, scale, moments[3] - scale * (rotation @ self._mean))

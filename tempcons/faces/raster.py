@@ -12,7 +12,8 @@ SUBPIXEL_BITS = 4
 def signed_areas(points: np.ndarray, triangles: np.ndarray) -> np.ndarray:
     """Return the image-plane areas (F,) of triangles (F, 3) over points (N, 2+); negative if they are back-facing."""
     corners = points[triangles]
-    a, b = corners[:, 1] - corners[:, 0], corners[:, 2] - corners[:, 0]
+    a = corners[:, 1] - corners[:, 0]
+    b = corners[:, 2] - corners[:, 0]
     return (a[:, 0] * b[:, 1] - a[:, 1] * b[:, 0]) / 2
 
 
@@ -33,11 +34,14 @@ class Raster:
         # With the triangles on the last axis, NumPy's inner loops are long.
         x, y = self.points.T.take(self.triangles.T, axis=1)
         corners = values.T.take(self.triangles.T, axis=1)
-        (ax, bx), (ay, by) = x[1:] - x[0], y[1:] - y[0]
-        along_a, along_b = corners[:, 1] - corners[:, 0], corners[:, 2] - corners[:, 0]
+        ax, bx = x[1:] - x[0]
+        ay, by = y[1:] - y[0]
+        along_a = corners[:, 1] - corners[:, 0]
+        along_b = corners[:, 2] - corners[:, 0]
         determinant = ax * by - ay * bx
         determinant[np.abs(determinant) < 1e-6] = np.inf  # a degenerate triangle gets its first corner's value
-        slope_x, slope_y = (along_a * by - along_b * ay) / determinant, (along_b * ax - along_a * bx) / determinant
+        slope_x = (along_a * by - along_b * ay) / determinant
+        slope_y = (along_b * ax - along_a * bx) / determinant
         planes = np.zeros((3, len(ax) + 1, values.shape[1]), np.float32)
         planes.transpose(0, 2, 1)[..., :-1] = slope_x, slope_y, corners[:, 0] - slope_x * x[0] - slope_y * y[0]
         planes[2, -1] = outside

@@ -29,7 +29,8 @@ def steady_quads(quads: np.ndarray, meshes: np.ndarray, time_scale: float) -> np
     motions = np.array(list(map(fit_similarity, points, np.diff(points, axis=0)))).reshape(-1, 2)
     path = solve_head_path(motions, time_scale)
     # Each point z of the new square lies where z + a + b z lay in the old one, for (a, b) of the path.
-    centre, axis = centre + path[:, 0] * axis, axis + path[:, 1] * axis
+    centre = centre + path[:, 0] * axis
+    axis = axis + path[:, 1] * axis
     return corners(*(np.stack([z.real, z.imag], axis=-1) for z in (centre, axis)))
 
 

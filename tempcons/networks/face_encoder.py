@@ -22,7 +22,8 @@ class SameConv(nn.Conv2d):
 
     def forward(self, x: Tensor) -> Tensor:
         total = self.kernel_size[0] - self.stride[0]
-        before, after = total // 2, total - total // 2
+        before = total // 2
+        after = total - total // 2
         return super().forward(F.pad(x, (before, after, before, after)) if total else x)
 
 
@@ -100,7 +101,9 @@ class FaceEncoder(nn.Module):
         """Return the features, then finer ones of eyes, mouth and inner face, and colours: (B, FEATURES + DETAILS)."""
         resized = F.interpolate(images, (SIZE, SIZE), mode="bilinear", antialias=True)
         taps = trunk_features(self.trunk, resized, self.TAPS)
-        eyes, mouth, inner = taps[0][..., 8:11, 6:14], taps[0][..., 13:18, 8:12], taps[1][..., 3:9, 3:7]
+        eyes = taps[0][..., 8:11, 6:14]
+        mouth = taps[0][..., 13:18, 8:12]
+        inner = taps[1][..., 3:9, 3:7]
         grids = [(tap, (3, 3)) for tap in taps] + [(eyes, (3, 2)), (mouth, (5, 2)), (inner, (6, 2)), (images, (10, 10))]
         return torch.cat([F.adaptive_avg_pool2d(part, grid).flatten(1) for part, grid in grids], dim=1)
 

@@ -90,7 +90,8 @@ def load_family(
     downloads = [registry.record(name) for name in paths]
     generator, mean, files = (generator, None, []) if generator else load_family_generator(config, device)
     generator_key: list[Any] = file_hashes([*files, *(r for r in downloads if r["name"] == config.generator)])
-    generator_key += [component_key(config.generator)] if isinstance(config.generator, Component) else []
+    if isinstance(config.generator, Component):
+        generator_key += [component_key(config.generator)]
     has_proxy = config.generator == MOBILE and generator.channels == CHANNELS
     head, head_files = _load_bundled("thumbnail", ThumbnailHead) if has_proxy else (None, [])
     files = [*files, *head_files, load_asset("attributes").record]

@@ -17,7 +17,8 @@ CLASSES = ("face", "hair", "occluder", "glasses", "skin", "headwear", "backgroun
 class HeadParser(nn.Module):
     """(B, 3, S, S) images in [-1, 1] to (B, len(CLASSES), S, S) logits; for training (:mod:`.head_parser_lite`)."""
 
-    TAP_CHANNELS, WIDTHS = (16, 24, 40, 112), (16, 24, 48, 64)
+    TAP_CHANNELS = (16, 24, 40, 112)
+    WIDTHS = (16, 24, 48, 64)
 
     def __init__(self) -> None:
         super().__init__()

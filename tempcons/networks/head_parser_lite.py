@@ -52,7 +52,8 @@ class _Graph:
         side = self.shape(x)[1] // stride
         values = {"strideW": stride, "strideH": stride, "fusedActivationFunction": activation}
         if weight.shape[1] == 1:
-            code, order = Operator.DEPTHWISE_CONV_2D, (1, 2, 3, 0)
+            code = Operator.DEPTHWISE_CONV_2D
+            order = (1, 2, 3, 0)
             options = schema.DepthwiseConv2DOptionsT(depthMultiplier=1, **values)
         else:
             code = Operator.CONV_2D

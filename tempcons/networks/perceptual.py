@@ -79,7 +79,8 @@ class FeatureDistance(nn.Module):
         """
         check_images(images, "images")
         shift, scale = constant((SHIFT, SCALE), images)[..., None, None]
-        x, taps = (images - shift) / scale, []
+        x = (images - shift) / scale
+        taps = []
         for index, layer in enumerate(self.trunk):
             x = layer(x)
             if index in LAYERS:

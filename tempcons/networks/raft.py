@@ -58,7 +58,8 @@ class RaftFlow(nn.Module, FlowNetwork):
 
         That method is slower: it upsamples the flow after every update, and encodes the images again for backward flow.
         """
-        model, block = self.model, self.model.update_block
+        model = self.model
+        block = self.model.update_block
         features = model.feature_encoder(images)
         volume = copy.copy(model.corr_block)  # it holds the pyramid, and other threads may use the model
         volume.corr_pyramid = correlation_pyramid(features, torch.cat(features.chunk(2)[::-1]), volume.num_levels)
@@ -84,7 +85,8 @@ class RaftFlow(nn.Module, FlowNetwork):
         """Upsample flow in cells to flow in pixels (2B, 2, H, W)."""
         predictor = self.model.mask_predictor
         upsampled = upsample_flow(flow, None if predictor is None else predictor(hidden))
-        top, left = (upsampled.shape[-2] - height) // 2, (upsampled.shape[-1] - width) // 2
+        top = (upsampled.shape[-2] - height) // 2
+        left = (upsampled.shape[-1] - width) // 2
         return upsampled[..., top : top + height, left : left + width]
 
 
@@ -170,7 +172,8 @@ def lucas_kanade_step(difference: Tensor, gradient: Tensor, window: float) -> Te
     xx = xx - mean_x.square() + DAMPING
     xy = xy - mean_x * mean_y
     yy = yy - mean_y.square() + DAMPING
-    xd, yd = xd - mean_x * mean_d, yd - mean_y * mean_d
+    xd = xd - mean_x * mean_d
+    yd = yd - mean_y * mean_d
     return torch.cat([xy * yd - yy * xd, xy * xd - xx * yd], 1) / (xx * yy - xy * xy)
 
 

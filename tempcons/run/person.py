@@ -120,7 +120,8 @@ def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bo
     Raises:
         TempconsError: there is no face, or the choice among several is ambiguous.
     """
-    family, needs_codes = context.family, for_any_edit or config.generated_parts
+    family = context.family
+    needs_codes = for_any_edit or config.generated_parts
     is_open = not needs_codes and all(is_openly_licensed(part.prompt_retouches) for part in config.edit.parts)
     with logged_stage("track and crop the face"):
         geometry = track_face(clip, config.align, family.size, context.cache, commercial_use=is_open)
@@ -186,7 +187,8 @@ def edit_person(
         with logged_stage("make the layer"):
             layers.append(make_layer(source, stitch, context, quick))
         sources.append(source)
-        references += [] if planned.spec.precedes_new_glasses else [(planned.edit.name, rendered)]
+        if not planned.spec.precedes_new_glasses:
+            references += [(planned.edit.name, rendered)]
     composite = Composite(person.clip, person.geometry, layers, edit.span)
     return CompositedPerson(composite.onto(background), composite, references, sources)
 

@@ -89,7 +89,8 @@ def match(edited: Clip, original: Clip, edited_signatures: np.ndarray, original_
     Raises:
         InputError: their aspect ratios or their content differ.
     """
-    (height, width), (original_height, original_width) = edited.frames.size, original.frames.size
+    height, width = edited.frames.size
+    original_height, original_width = original.frames.size
     if aspect_difference(edited.frames.size, original.frames.size) > ASPECT_TOLERANCE:
         finding = (
             f"{edited.source.name} is {width}x{height}, "
@@ -105,7 +106,9 @@ def match(edited: Clip, original: Clip, edited_signatures: np.ndarray, original_
         if other_line_cost < MAX_COST_RATIO * line_cost - COST_NOISE:
             other_cost, other = _best_path(mismatch, rate * nominal, offset)
             if other_cost < MAX_COST_RATIO * cost - COST_NOISE:
-                line_cost, cost, alignment = other_line_cost, other_cost, other
+                line_cost = other_line_cost
+                cost = other_cost
+                alignment = other
     if _similarity(alignment, edited_signatures, original_signatures) < MIN_SIMILARITY:
         finding = f"{edited.source.name} doesn't show what {original.source.name} shows"
         raise InputError("steady", finding, "give the video that the edit was made from, or leave it out")

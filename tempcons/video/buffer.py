@@ -44,7 +44,8 @@ def full_window(frame: FrameBuffer) -> Window:
 def _reduced(image: np.ndarray, step: int) -> np.ndarray:
     if step == 1:
         return image
-    height, width = image.shape[0] // step, image.shape[1] // step
+    height = image.shape[0] // step
+    width = image.shape[1] // step
     image = image[: height * step, : width * step]
     if step > 2:  # four bilinear samples, of 16 pixels, are as good as the mean of all and ten times as fast
         image = cv2.resize(image, (2 * width, 2 * height))

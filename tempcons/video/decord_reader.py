@@ -71,7 +71,8 @@ def _to_yuv(rgb: np.ndarray, template: av.VideoFrame, colour: Colour) -> av.Vide
     luma_term = cv2.transform(pixels, np.full((1, 3), 1 / 3)) - chroma_terms + (0 if colour.full_range else 0.5)
     luma = np.rint(luma_term / luma_gain + black).clip(0, 255).astype(np.uint8)
     frame = av.VideoFrame(width, height, template.format.name)
-    frame.colorspace, frame.color_range = template.colorspace, template.color_range
+    frame.colorspace = template.colorspace
+    frame.color_range = template.color_range
     for plane, values in zip(frame.planes, (luma, u, v), strict=True):
         plane.update(np.pad(values, ((0, 0), (0, plane.line_size - plane.width))).tobytes())
     return frame

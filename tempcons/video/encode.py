@@ -60,7 +60,8 @@ def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings
     stream.height, stream.width = (max(2, side - side % 2) if is_subsampled else side for side in shape[:2])
     if settings.timecode:
         stream.metadata["timecode"] = settings.timecode
-    stream.pix_fmt, stream.options = pixel_format, {**options}
+    stream.pix_fmt = pixel_format
+    stream.options = {**options}
     context = stream.codec_context
     context.thread_type = "AUTO"  # frame threading; slice threads would wait for each other
     context.thread_count = available_cpus()  # x264 would start half as many again, which compete with the edit's
@@ -71,7 +72,8 @@ def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings
         context.codec_tag = "hvc1"  # Apple's players refuse the default, hev1
     if pixel_format.startswith("yuv"):
         colour = settings.colour or default_colour(shape[:2])
-        context.colorspace, context.color_primaries = colour.space, colour.primaries
+        context.colorspace = colour.space
+        context.color_primaries = colour.primaries
         context.color_trc = colour.transfer
         # ProRes has no flag for the range, and is always read as video range.
         context.color_range = ColorRange.JPEG if colour.full_range and codec != "prores_ks" else ColorRange.MPEG
@@ -82,7 +84,8 @@ def _choose_codec(container: str, first: Pixels, settings: VideoSettings) -> tup
     """Return the encoder, its pixel format and its options."""
     # CRF 0 makes H.264 lossless, in a profile that phones don't play.
     quality = {"crf": str(max(1, settings.crf))}
-    is_deep, has_alpha = first.dtype == np.uint16, first.shape[2] == 4
+    is_deep = first.dtype == np.uint16
+    has_alpha = first.shape[2] == 4
     if settings.lossless and is_deep:
         return "png", "rgba64be" if has_alpha else "rgb48be", {}
     if settings.lossless:
@@ -120,7 +123,8 @@ def video_packets(stream: VideoStream, frames: Iterable[Pixels], settings: Video
 
 def _to_av_frame(pixels: np.ndarray, stream: VideoStream) -> av.VideoFrame:
     """Convert RGB pixels to the size and pixel format of a stream."""
-    rgb_format, context = RGB_FORMATS[pixels.shape[2], pixels.itemsize], stream.codec_context
+    rgb_format = RGB_FORMATS[pixels.shape[2], pixels.itemsize]
+    context = stream.codec_context
     frame = av.VideoFrame.from_ndarray(np.ascontiguousarray(pixels[: stream.height, : stream.width]), format=rgb_format)
     if not str(stream.pix_fmt).startswith("yuv"):
         return frame

@@ -38,7 +38,8 @@ _limit_lock = Lock()
 def open_header(path: Path, formats: Sequence[str] | None = None) -> Image.Image:
     """Call ``Image.open`` without Pillow's size limit, so that errors can state the size. No pixels are decoded."""
     with _limit_lock:
-        limit, Image.MAX_IMAGE_PIXELS = Image.MAX_IMAGE_PIXELS, None
+        limit = Image.MAX_IMAGE_PIXELS
+        Image.MAX_IMAGE_PIXELS = None
         try:
             return Image.open(path, formats=None if formats is None else list(formats))
         finally:

@@ -42,7 +42,10 @@ def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks
     stream = video_track(container)
     shown_ticks: Ticks = []
     sizes: Sizes = Counter()
-    first, end_s, decoding_time, is_joined = None, 0.0, 0, False
+    first = None
+    end_s = 0.0
+    decoding_time = 0
+    is_joined = False
     try:
         for packet in container.demux():
             if packet.pts is not None:

@@ -62,8 +62,10 @@ def colour_tagger(track: VideoStream) -> Callable[[av.VideoFrame], av.VideoFrame
 
     VP8 can't state either, so its decoders report BT.601 in video range. Browsers record BT.709 in full range with it.
     """
-    context, is_vp8 = track.codec_context, track.codec.canonical_name == "vp8"
-    space, colour_range = context.colorspace, context.color_range
+    context = track.codec_context
+    is_vp8 = track.codec.canonical_name == "vp8"
+    space = context.colorspace
+    colour_range = context.color_range
 
     def retag(frame: av.VideoFrame) -> av.VideoFrame:
         if is_vp8:
@@ -121,5 +123,6 @@ def clean_aperture(track: VideoStream) -> Crop | None:
     if not marker:
         return None
     width, height, right, down = (a / b for a, b in struct.iter_unpack(">2i", values[:32]))
-    left, top = (track.width - width) / 2 + right, (track.height - height) / 2 + down
+    left = (track.width - width) / 2 + right
+    top = (track.height - height) / 2 + down
     return Crop(round(left), round(top), round(width), round(height))

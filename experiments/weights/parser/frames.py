@@ -56,7 +56,8 @@ def label_frames(data: Path, portraits: Path, hair: Path, split: str) -> Labelle
         size = np.array(frame.shape[1::-1])
         side = int(min(SIDE * load_template().pose_of(points).scale, *size))
         left, top = (points[:, :2].mean(0) - [0.5 * side, 0.45 * side]).clip(0, size - side).astype(int)
-        square, zoom = frame[top : top + side, left : left + side], TEACHER_PX / side
+        square = frame[top : top + side, left : left + side]
+        zoom = TEACHER_PX / side
         boxes = {
             kind: (np.reshape(entry.get(kind, []), (-1, 2, 2)) * size / 100 - [left, top]) * zoom
             for kind in ("hands", "objects", "headwear")

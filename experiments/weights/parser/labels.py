@@ -70,7 +70,8 @@ def predict_hair(network: LiteNetwork, image: np.ndarray) -> np.ndarray:
 
 def predict_person(image: np.ndarray) -> np.ndarray:
     """Return the probability of a person (S, S) in an image (S, S, 3) in [0, 1]."""
-    side, top = (PERSON_SIZE[0] - SIZE) // 2, PERSON_SIZE[1] - SIZE
+    side = (PERSON_SIZE[0] - SIZE) // 2
+    top = PERSON_SIZE[1] - SIZE
     padded = np.pad(image, [(top, 0), (side, side), (0, 0)], "edge")
     masks = [load_lite(PERSON_WEIGHTS)(padded[:, ::mirror].copy())[0][top:, ::mirror, 0] for mirror in (1, -1)]
     return np.mean(masks, axis=0)[:, side:-side]
@@ -120,15 +121,19 @@ def label_portrait(
     skin = likeness * person * (1 - hair) * (1 - face)
     headwear_weight = np.ones(SHAPE)
     if hat_score > HAT_SCORES[0]:
-        crown, above_eyes = height < MAX_HAIR_ON_HAT, height < -0.2
+        crown = height < MAX_HAIR_ON_HAT
+        above_eyes = height < -0.2
         covered = person * (1 - face) * (1 - likeness * ~crown)
         brim_or_hair = hair * above_eyes * ~crown
-        hair_weight, headwear = hair_weight * (1 - brim_or_hair), covered * above_eyes
+        hair_weight = hair_weight * (1 - brim_or_hair)
+        headwear = covered * above_eyes
         headwear_weight = np.where(above_eyes, 1 - brim_or_hair, 1 - covered * (1 - hair))  # a hood or a collar
         if hat_score > HAT_SCORES[1]:
-            hair, skin = hair * ~crown, skin * ~crown
+            hair = hair * ~crown
+            skin = skin * ~crown
         else:
-            hair_weight, headwear_weight = hair_weight * (1 - hair * crown), 1 - covered
+            hair_weight = hair_weight * (1 - hair * crown)
+            headwear_weight = 1 - covered
     skin_weight = (1 - skin * (1 - head)) * np.maximum(face, hair_weight * (not is_monochrome(pixels)))
     masks = np.dstack([hair, skin, headwear, 1 - person])
     return masks, np.dstack([hair_weight, skin_weight, headwear_weight, np.abs(2 * person - 1)])

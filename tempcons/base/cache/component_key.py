@@ -35,6 +35,7 @@ def hash_named_files(value: Any) -> list[str]:
         items = [value[name] for name in sorted(value, key=str)] if isinstance(value, dict) else value
         return [digest for item in items for digest in hash_named_files(item)]
     # Unlike the methods of Path, these functions take any text.
-    if isinstance(value, str | Path) and os.path.isfile(path := os.path.expanduser(value)):
+    if isinstance(value, str | Path) and os.path.isfile(os.path.expanduser(value)):
+        path = os.path.expanduser(value)
         return [hash_file_once(path)]
     return []

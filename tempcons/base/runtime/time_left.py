@@ -151,7 +151,8 @@ class Estimate:
         quiet_s = max(now_s - self._last_event_s, 0.0)
         label, left_s = "Finishing", 0.0
         if self._index < len(self.stages):
-            label, (current_s, *later_s) = self.stages[self._index].label, self._costs_s[self._index :]
+            label = self.stages[self._index].label
+            current_s, *later_s = self._costs_s[self._index :]
             speed = (self._expected_s + self._fraction * current_s + PRIOR_S) / (self._spent_s + PRIOR_S)
             left_s = max((1 - self._fraction) * current_s / speed - quiet_s, OVERRUN * quiet_s) + sum(later_s) / speed
         elapsed_s = max(now_s - self._last_update_s, 0.0)
@@ -170,7 +171,8 @@ class Estimate:
             return False
         if index != self._index:
             self._begin(index)
-        elapsed_s, self._last_event_s = event.time_s - self._last_event_s, event.time_s
+        elapsed_s = event.time_s - self._last_event_s
+        self._last_event_s = event.time_s
         self._stage_s += elapsed_s
         self._spent_s += elapsed_s
         return True

@@ -54,6 +54,7 @@ def make_importable(targets: Iterable[str], folders: Sequence[Path]) -> None:
             continue
         for folder in (*folders, *(folder.parent for folder in folders), Path.cwd()):
             if (folder / f"{package}.py").is_file() or (folder / package).is_dir():
-                sys.path += [] if str(folder) in sys.path else [str(folder)]
+                if str(folder) not in sys.path:
+                    sys.path += [str(folder)]
                 importlib.invalidate_caches()
                 break

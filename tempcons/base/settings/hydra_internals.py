@@ -85,7 +85,8 @@ def private_hydra(folder: Path) -> Iterator[ConfigLoader]:
         plugins = Plugins.instance()  # discovering them fills the store and the registry, once per process
         stored = ConfigStore.instance().repo
         sources = SourcesRegistry.instance().types
-        previous, Singleton._instances = Singleton._instances, {Plugins: plugins}  # type: ignore[dict-item]
+        previous = Singleton._instances
+        Singleton._instances = {Plugins: plugins}  # type: ignore[dict-item]
         try:
             ConfigStore.instance().repo.update({name: stored[name] for name in HYDRA_OWN_CONFIGS})
             SourcesRegistry.instance().types.update(sources)

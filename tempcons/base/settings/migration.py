@@ -116,7 +116,8 @@ def migrate(values: dict[str, Any]) -> dict[str, Any]:
         flow = family.get(name)
         if isinstance(flow, dict) and ("kind" in flow or TARGET not in flow):
             family[name] = _with_target({"kind": "dis"} | flow, old.FLOWS, f"family.{name}")
-            family[name] |= {} if flow.get("kind", "").startswith("raft") else {"weights": None, "updates": None}
+            if not flow.get("kind", "").startswith("raft"):
+                family[name] |= {"weights": None, "updates": None}
     if was_joint:
         _tell("the inversion that fits noise maps is inversion=joint now")
     return values | {"inversion": "joint" if was_joint else _migrate_inversion(values["inversion"])}

@@ -62,7 +62,8 @@ def bake_surface(references: ReferenceFrames, config: SurfaceConfig) -> Surface:
     """Bake the surface layer of one scene from its reference frames."""
     geometry = references.geometry
     quality = frame_quality(references.geometry)
-    views, meshes = [], []
+    views = []
+    meshes = []
     without_mesh = 0
     for index in range(len(geometry)):
         images = [render(index, references.size) for render in (references.before, references.after)]

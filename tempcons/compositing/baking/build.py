@@ -72,7 +72,10 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         ConfigError: stitch tuning was requested for a style.
         KeyboardInterrupt: stopped by the user; the next run resumes stitch tuning.
     """
-    geometry, aligned, spec, edited = source.geometry, source.geometry.aligned, source.spec, source.edited
+    geometry = source.geometry
+    aligned = source.geometry.aligned
+    spec = source.spec
+    edited = source.edited
     references = geometry.select(np.searchsorted(geometry.aligned.frame_ids, edited.frame_ids))
     after = source.last.frames
     if config.tuning is not None:

@@ -58,7 +58,8 @@ def fit_glasses(references: ReferenceFrames, softness_px: float, tinted: bool = 
 
 def _sample_fronts(references: ReferenceFrames, index: int, model: GlassesModel, nose: np.ndarray) -> list[np.ndarray]:
     """Sample the images before and after the edit at X and Y, (H, W, 3) each, averaging the left and right half."""
-    geometry, size = references.geometry, references.size
+    geometry = references.geometry
+    size = references.size
     pose = glasses_pose(geometry.head(index), nose)
     to_crop = source_to_crop(geometry.aligned.quads[index], size)
     halves = [transform(to_crop, pose.to_image(model.on_front(np.dstack([x, Y])))[..., :2]) for x in (X, -X)]

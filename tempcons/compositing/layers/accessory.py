@@ -139,7 +139,8 @@ class Glasses(Layer):
         rgb_shading = cv2.merge([shading] * 3)
         image = cv2.multiply(before, rgb_shading, dtype=cv2.CV_32F)
         shifted = cv2.multiply(shifted, rgb_shading, dtype=cv2.CV_32F)
-        black, white = head.light * self.black, head.light * self.white
+        black = head.light * self.black
+        white = head.light * self.white
         tint = np.column_stack([np.diag(self.transmission), black * (1 - self.transmission)])
         refracted = cv2.transform(shifted, tint)
         image += cv2.merge([lens] * 3) * (refracted - image) + cv2.merge([reflection * c for c in white.tolist()])
@@ -150,7 +151,8 @@ class Glasses(Layer):
         """Render rims, bridge and arms with Blinn-Phong shading; return premultiplied RGBA (H, W, 4)."""
         view = replace(occlusion.view, step=1)
         samples = int(np.clip(np.ceil(MIN_SAMPLES / pose.scale), 2, 8))
-        (vertices, triangles), (height, width) = self.model.frame, view.size
+        vertices, triangles = self.model.frame
+        height, width = view.size
         centroids, normals = self.model.facets
         normals = normals @ pose.rotation.T
         front = np.flatnonzero(normals[:, 2] < 0)
@@ -178,7 +180,8 @@ class Glasses(Layer):
 
         All three are smooth and their edge is hidden under the rim, so they are computed per vertex and interpolated.
         """
-        (vertices, triangles), view = self.model.lenses, occlusion.view
+        vertices, triangles = self.model.lenses
+        view = occlusion.view
         centres = self.model.on_front(self.model.lens.centre) * np.where(vertices[:, :1] < 0, MIRROR, 1)
         normals = (CURVATURE * (vertices - centres) + [0.15, 0, 0] * centres - [0, 0, 1]) @ pose.rotation.T
         normals /= np.linalg.norm(normals, axis=1, keepdims=True)

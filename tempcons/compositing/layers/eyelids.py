@@ -57,7 +57,8 @@ def _lower_lid(head: Head, frame: FrameBuffer, contour: np.ndarray, amount: floa
     right = upright[:, 0].max()
     inside = ramp(np.minimum(x - left, right - x), (-CORNER, 0.0))
     drop = amount * inside * ((lower - upper).clip(0) + OVERLAP)
-    top, edge = upper - LID, upper + drop
+    top = upper - LID
+    edge = upper + drop
     stretched = ((y - top) / (edge - LASHES - top)).clip(0, 1)
     positions = (grid - (scale * drop * stretched)[..., None] * down).astype(np.float32)
     before = frame.read(view.slices)

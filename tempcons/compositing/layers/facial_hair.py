@@ -67,7 +67,8 @@ def natural_colour(head: Head, frame: FrameBuffer) -> np.ndarray:
     brows = fill_contours(head.in_masks, BROWS, crop.shape[:2])
     brows = brows * (1 - in_front(head.masks, glasses=True)) > 0.5
     hair = head.masks.hair > CERTAIN
-    colours, weights = [head.light / 4], [NEGLIGIBLE]  # if hair and brows are hidden, assume a dark beard
+    colours = [head.light / 4]  # if hair and brows are hidden, assume a dark beard
+    weights = [NEGLIGIBLE]
     # Skin shows between the hairs, especially in the brows. So only the darkest brow pixels are used, and their mean is
     # darkened further.
     for mask, percentile, factor in ((hair, 95, 1.0), (brows, 25, 0.6)):

@@ -113,7 +113,8 @@ def jaw_reference_frames(geometry: Geometry, before: Frames, after: Frames) -> l
     of both the source and the edited frames. If the surroundings don't change, the list is empty and the jaw may move;
     otherwise a narrower jaw would show two outlines.
     """
-    changes, shaved = [], False
+    changes = []
+    shaved = False
     for index in evenly_spaced(len(before), SAMPLED_FRAMES):
         old = load_crop(before, index, OUTLINE_GRID)
         new = load_crop(after, index, OUTLINE_GRID)

@@ -97,5 +97,6 @@ def _interpolate_patches(ends: dict[int, Patch], frames: Frames) -> Iterator[Pat
             weights.append(abs(other - current) * (visible + MIN_VISIBILITY))
         film = blend_films(warped, weights, morph=False)  # the phases have already aligned the two edits
         patch = Patch(np.ones((size, size), np.float32), np.zeros((size, size, 3), np.float32))
-        patch.keep[window], patch.add[window] = 1 - film[..., 3], film[..., :3]
+        patch.keep[window] = 1 - film[..., 3]
+        patch.add[window] = film[..., :3]
         yield patch

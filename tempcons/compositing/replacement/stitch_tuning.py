@@ -51,7 +51,9 @@ def tune_borders(
         ConfigError: an out-of-domain edit.
         KeyboardInterrupt: stopped by the user; the next run resumes after the last finished frames.
     """
-    tuning, trainer, aligned = config.tuning, context.trainer, geometry.aligned
+    tuning = config.tuning
+    trainer = context.trainer
+    aligned = geometry.aligned
     assert tuning is not None
     if domain == "out":
         finding = "an out-of-domain edit changes the whole image, so no border can match the source"

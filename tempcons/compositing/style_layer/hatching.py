@@ -88,7 +88,8 @@ def _tile() -> np.ndarray:
     for angle, _ in LAYERS:
         cos = np.cos(np.radians(angle))
         sin = np.sin(np.radians(angle))
-        along, across = cos * x - sin * y, sin * x + cos * y
+        along = cos * x - sin * y
+        across = sin * x + cos * y
         band = np.exp(-((along / 0.022) ** 2) - ((np.abs(across) - 0.2) / 0.14) ** 2) + 0.05  # 0.05 adds paper grain
         noise = np.fft.ifft2(np.fft.fft2(np.random.default_rng(abs(angle)).standard_normal((TILE, TILE))) * band).real
         layers.append(noise / noise.std())

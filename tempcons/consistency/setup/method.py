@@ -234,7 +234,7 @@ def build_method(
     )
     if phases.start.kind == "calm":
         warn_of_unsolved_target(origin.typed_names)
-    used = phases.used_recipe.differences_from(settings.recipe)
+    used = {"precision": trainer.used_precision} | phases.used_recipe.differences_from(settings.recipe)
     return Method(phases, networks, settings.phase, settings.logger, settings.composed | {USED: used})
 
 

@@ -22,7 +22,8 @@ LIDS_AND_LIPS_WEIGHT = 8.0  # the loss weight of lids and lips, relative to the 
 def face_weight(images: Tensor, background: float) -> Tensor:
     """Return a loss weight (1, 1, S, S) for aligned crops: 1 on the face, falling to ``background`` outside it."""
     line = torch.linspace(-1, 1, images.shape[-1], device=images.device)
-    x, y = line[None, :] / FACE_RADII[0], (line[:, None] - FACE_CENTRE) / FACE_RADII[1]
+    x = line[None, :] / FACE_RADII[0]
+    y = (line[:, None] - FACE_CENTRE) / FACE_RADII[1]
     return (background + (1 - background) * torch.exp(-((x**2 + y**2) ** 3)))[None, None]
 
 

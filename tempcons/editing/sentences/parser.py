@@ -57,7 +57,8 @@ class Reading:
     def notes(self) -> list[str]:
         """What the user should know: corrected and ignored words, and raw prompts with the nearest known edits."""
         notes = [f"{word!r} is taken for {meant!r}" for word, meant in self.corrected.items()]
-        notes += [f"ignored: {', '.join(map(repr, self.ignored))}"] if self.ignored else []
+        if self.ignored:
+            notes += [f"ignored: {', '.join(map(repr, self.ignored))}"]
         for prompt in (request for request in self.requests if request.is_prompt and not request.filter):
             finding = f"{prompt.text!r} is no known edit, so it is tried as a raw prompt, which may not work"
             notes.append(f"{finding}; the nearest known edits: {_nearest(prompt.edit)}")
@@ -149,7 +150,8 @@ def _requests(clauses: Sequence[tuple[Clause, list[Mention]]], has_known: bool, 
             key = entry.group if entry.group in (*known.DYED, "style") and not is_removed else request.edit
             earlier = requests.get(key, request)
             is_same = earlier.edit == request.edit
-            ignored += [] if is_same else [earlier.text]  # hair has only one colour, and a run one style
+            if not is_same:
+                ignored += [earlier.text]  # hair has only one colour, and a run one style
             requests[key] = earlier if is_same and request.strength == 1 else request
     return list(requests.values())
 
@@ -166,7 +168,8 @@ def _mentions(clause: Clause, names: Collection[str]) -> list[Mention]:
 
 def _resolve(mention: Mention, is_removed: bool) -> Request:
     """Work out the direction and the strength."""
-    entry, terms = mention.entry, mention.modifiers
+    entry = mention.entry
+    terms = mention.modifiers
     factors = (float(word[:-1]) / 100 if word.endswith("%") else known.DEGREES.get(word, 1) for word in set(terms))
     degree = math.prod(factors)
     size = next((known.SIZES[word] for word in terms if word in known.SIZES), 1.0)

@@ -18,7 +18,8 @@ def split_remainder(clause: Clause, mentions: Sequence[Mention], has_known: bool
     Args:
         has_known: the text names a known edit, in this clause or another.
     """
-    words, used = clause.words, {index for mention in mentions for index in mention.places}
+    words = clause.words
+    used = {index for mention in mentions for index in mention.places}
     rest = [index for index, word in enumerate(words) if index not in used and content([word])]
     prompt = _beside_mentions(words, rest, mentions) if mentions else _whole_clause(clause, has_known)
     if clause.intent == "replace" and not known.IMPOSSIBLE.keys() & set(words):

@@ -88,7 +88,8 @@ def mean_atlas(
         total += skin[..., None] * texture
         weight += skin
         tones.append(tone)
-    total, weight = total + total[:, ::-1], weight + weight[:, ::-1]
+    total = total + total[:, ::-1]
+    weight = weight + weight[:, ::-1]
     return Atlas(shape, total / (weight[..., None] + 1e-6), weight / (2 * len(tones)), np.array(tones))
 
 
@@ -128,13 +129,15 @@ def segment_skin(portrait: AlignedPortrait) -> np.ndarray:
     Source: Rother, Kolmogorov and Blake, "GrabCut", 2004.
     """
     size = SEGMENTATION_PX
-    masks, points = portrait.masks, portrait.points * size / CROP_PX
+    masks = portrait.masks
+    points = portrait.points * size / CROP_PX
     features = silhouette(points[load_template().shape[:, 1] > -0.5], (size, size))
     likely = resized_square(masks.face + masks.skin, size)[..., 0] > 0.3
     labels = np.where(likely, cv2.GC_PR_FGD, cv2.GC_PR_BGD).astype(np.uint8)
     head = silhouette(with_rings(points), (size, size)) >= 0.5
     labels[~head] = cv2.GC_BGD
-    labels[0], labels[size // 2, size // 2] = cv2.GC_BGD, cv2.GC_FGD  # neither class may be empty
+    labels[0] = cv2.GC_BGD
+    labels[size // 2, size // 2] = cv2.GC_FGD  # neither class may be empty
     cv2.setRNGSeed(0)
     models = np.zeros((1, 65)), np.zeros((1, 65))
     cv2.grabCut(resized_square(portrait.pixels, size), labels, (0, 0, 0, 0), *models, 3, cv2.GC_INIT_WITH_MASK)
@@ -150,7 +153,8 @@ def segment_skin(portrait: AlignedPortrait) -> np.ndarray:
 
 def _mirrored_into(texture: np.ndarray, hole: np.ndarray, known: np.ndarray) -> np.ndarray:
     """Fill a hole (H, W) of a frontal texture (H, W, 3) from the other side, in the light of what is ``known``."""
-    mirrored, both = texture[:, ::-1], known * known[:, ::-1]
+    mirrored = texture[:, ::-1]
+    both = known * known[:, ::-1]
     light = blur(fill_holes(texture - mirrored, both), 2 * DETAIL_SIGMA)
     return texture + ramp(hole, (0.0, 0.7))[..., None] * (mirrored + light - texture)
 

@@ -65,7 +65,9 @@ def read_style(path: Path, family: str) -> StyleFile:
 
 def decode_style(asset: Asset, family: str | None = None) -> StyleFile:
     """Convert the contents of a file to a style; see :func:`read_style`."""
-    name, config, tensors = asset.record["name"], asset.config, asset.tensors
+    name = asset.record["name"]
+    config = asset.config
+    tensors = asset.tensors
     if config.get("format", FORMAT) not in (1, FORMAT):
         raise WeightsError("edit", f"the style {name} has format {config['format']}", "update tempcons")
     if family and config.get("family", family) != family:

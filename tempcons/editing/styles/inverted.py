@@ -49,12 +49,14 @@ class InvertedPeople(PortraitFolder):
 
 def choose_frames(clip: InvertedClip) -> list[InvertedFrame]:
     """Return the most diverse frames with open eyes, and frames from across the blinks."""
-    codes, is_closed = clip.latents.codes, clip.is_closed
+    codes = clip.latents.codes
+    is_closed = clip.is_closed
     noises = require_stylegan(clip.latents.generator, "a style").const_noises()
     opened = np.flatnonzero(~is_closed)
     closed = np.flatnonzero(is_closed)
     chosen = opened[farthest_point_sample(codes[opened].flatten(1), OPEN_FRAMES)].tolist() if len(opened) else []
-    chosen += closed[evenly_spaced(len(closed), CLOSED_FRAMES)].tolist() if len(closed) else []
+    if len(closed):
+        chosen += closed[evenly_spaced(len(closed), CLOSED_FRAMES)].tolist()
     return [InvertedFrame(codes[[index]], noises, bool(is_closed[index])) for index in sorted(chosen)]
 
 

@@ -57,7 +57,8 @@ class OpenParser(MaskTracker):
         raster = rasterise(append_rings(points), template.triangles, (MASK_PX, MASK_PX))
         comparison = self._skin.compare(crop, raster, face & (1 - core))
         hand = cv2.morphologyEx(core | (halo & (comparison.change > HALO_THRESHOLD)), cv2.MORPH_CLOSE, DISC)
-        moving, hidden = hand | comparison.entered, hand | comparison.entered | comparison.non_skin
+        moving = hand | comparison.entered
+        hidden = hand | comparison.entered | comparison.non_skin
         self.is_occluded = bool(moving.any())
         self._skin.update(comparison, points, face & (1 - (halo | hidden)))
         occluder = blur(moving.astype(np.float32), FEATHER_PX)

@@ -32,7 +32,8 @@ def segment_person(image: np.ndarray, eyes: np.ndarray, scale: float, thorough: 
     margin = cv2.blur(np.pad(np.ones((HEIGHT - 14, WIDTH - 14), np.float32), 7), (15, 15))
     total = np.full((*image.shape[:2], 2), [5e-7, 1e-6], np.float32)
     for (centre, span), stretch in product(views, (1, -1, 1.5, -1.5) if thorough else (1.25,)):
-        x, y = span / HEIGHT / stretch, span / HEIGHT
+        x = span / HEIGHT / stretch
+        y = span / HEIGHT
         matrix = np.array([[x, 0, centre[0] - x * WIDTH / 2], [0, y, centre[1] - y * HEIGHT / 2]])
         mask = segment_view(cv2.blur(image, (int(y) | 1,) * 2), matrix)
         total += cv2.warpAffine(cv2.merge([mask * margin, margin]) * np.float32(scale / span), matrix, size)

@@ -96,7 +96,8 @@ class HeadTracker:
             # Rounded to the 8 bits that are stored, so that a stored head renders like this one.
             factor = 255 / observation.weight_sum
             masks = Masks(*(np.rint(factor * channel) / 255 for channel in cv2.split(observation.mask_sum)))
-            points, confidence = meshes[index] + observation.lid_offsets, observation.measurement.confidence
+            points = meshes[index] + observation.lid_offsets
+            confidence = observation.measurement.confidence
             heads.append(Head(points, velocity, confidence, observation.quad, observation.light, masks))
         return heads
 

@@ -66,7 +66,8 @@ class Deformation:
         right, bottom = corners.max(0).clip(low + step, size).astype(int).tolist()
         grey = cv2.cvtColor(frame.read((slice(top, bottom), slice(left, right)), step), cv2.COLOR_RGB2GRAY)
         grey = cv2.GaussianBlur(grey.astype(np.float32), (0, 0), max(self._scale / step, 1))
-        matrix, flags = [[1, 0, -left], [0, 1, -top], [0, 0, step]] @ self._to_frame, cv2.WARP_INVERSE_MAP
+        matrix = [[1, 0, -left], [0, 1, -top], [0, 0, step]] @ self._to_frame
+        flags = cv2.WARP_INVERSE_MAP
         return cv2.warpPerspective(grey, matrix, (side, side), None, flags | cv2.INTER_LINEAR, cv2.BORDER_REPLICATE)
 
 

@@ -46,7 +46,8 @@ class Track:
 
     def follow(self, frame: FrameBuffer, faces: Callable[[], list[Detection]]) -> None:
         """Find the face in the next frame; ``faces`` returns the detections that belong to no other track."""
-        last, self._age = self.last.measurement, self._age + 1
+        last = self.last.measurement
+        self._age = self._age + 1
         seed = self.output[1].prediction if self.missed and self.output else last.points + self._shift
         skips_mirror = self._age % MIRROR_INTERVAL and last.confidence > CONFIDENT
         new = detect_mesh(frame, seed, recent=last if skips_mirror else None)

@@ -63,7 +63,8 @@ class Tracker:
     quarters: int = 0  # counter-clockwise quarter turns that are expected to make the faces upright
 
     def __post_init__(self) -> None:
-        choice, each_scene = self.choice, self.each_scene or self.choice.face == "largest"
+        choice = self.choice
+        each_scene = self.each_scene or self.choice.face == "largest"
         self.people = list[int]()
         self.appearances = list[np.ndarray]()
         self.cuts = list[int]()

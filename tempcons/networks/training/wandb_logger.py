@@ -95,7 +95,8 @@ def wandb_session(mode: str) -> Iterator[bool]:
 
     if is_shared and (session := wandb.setup()).most_recent_active_run is not None:
         # An agent's trial is the program's run. While the session names a sweep, W&B gives every run the trial's id.
-        sweep_id, session.settings.sweep_id = session.settings.sweep_id, None
+        sweep_id = session.settings.sweep_id
+        session.settings.sweep_id = None
         try:
             yield True
         finally:

@@ -25,7 +25,8 @@ class FreeResiduals(nn.Module):
 
 def optimise_codes(phases: Phases, lr: float, folder: Path) -> Tensor:
     """Minimise L_I (Eq. 3) over the codes (T, L, D), starting from the direct edit, and return them."""
-    recipe, codes = phases.recipe, phases.video.codes
+    recipe = phases.recipe
+    codes = phases.video.codes
     free = replace(phases, recipe=replace(recipe, alpha=1.0, thumbnails=False, phase1=replace(recipe.phase1, lr=lr)))
     module = free.latent_phase(FreeResiduals(codes))
     free.fit(module, folder)

@@ -111,7 +111,8 @@ def _check_input(frames: Frames, source: Frames, name: str, source_name: str) ->
     if len(frames) != len(source):
         finding = f"{name} has {len(frames)} frames, its input {source_name} has {len(source)}"
         raise InputError("metrics", finding, "give the same part of both")
-    (height, width), (source_height, source_width) = frames.size, source.size
+    height, width = frames.size
+    source_height, source_width = source.size
     if abs(height * source_width / (width * source_height) - 1) > MAX_STRETCH:
         finding = f"{name} is {width}x{height} pixels, its input {source_name} is {source_width}x{source_height}"
         raise InputError("metrics", finding, "crop both to the same view")

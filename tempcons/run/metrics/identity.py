@@ -94,7 +94,8 @@ def similarities(faces: Tensor, scenes: Iterable[range]) -> tuple[float | None, 
         faces: (T, C) embeddings of unit length.
         scenes: frame indices of each scene.
     """
-    neighbours, all_pairs = [], []
+    neighbours = []
+    all_pairs = []
     for scene in scenes:
         cosines = faces[scene.start : scene.stop] @ faces[scene.start : scene.stop].T
         first, second = torch.triu_indices(len(scene), len(scene), offset=1)

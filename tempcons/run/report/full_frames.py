@@ -66,7 +66,8 @@ def compare_full_frames(
     Returns:
         The face's metrics at full resolution, by the path of the preview.
     """
-    family, aligned = context.family, geometry.aligned
+    family = context.family
+    aligned = geometry.aligned
     quads = dict(zip(aligned.frame_ids.tolist(), aligned.quads, strict=True))
     crops = [quads.get(frame_id) for frame_id in clip.frame_ids.tolist()]
     faces = [None if quad is None else face_box(quad, clip.frames.size) for quad in crops]

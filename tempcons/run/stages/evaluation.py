@@ -43,7 +43,7 @@ def evaluate(edits: Sequence[PersonResult], job: Job) -> Run | None:
     results = evaluate_references(edits[0], job)
     composited = evaluate_composited(results, edits, job) if job.composites else {}
     report = collect_report(job.config, results, composited, job.context)
-    used = {"inversion": inversion_name(job.config.inversion)}
+    used = {"inversion": inversion_name(job.config.inversion), "precision": job.config.trainer.used_precision}
     if (recipe := edits[0].references.recipe) is not None:
         used |= recipe.differences_from(job.config.recipe)
     return replace(report, settings={**report.settings, USED: used}, curve=list(job.run_log.points.values()))

@@ -115,7 +115,8 @@ def command_line(folder: Path) -> str:
     # Hydra lists its own settings apart from the task's. Of these, only the user's folders decide what runs.
     sources = command.runtime.get("config_sources", []) if command else []
     folders = [f"--config-dir={source.path}" for source in sources if source.provider == "command-line"]
-    folders += [a for a in command.overrides.hydra if "hydra.searchpath=" in a] if command else []
+    if command:
+        folders += [a for a in command.overrides.hydra if "hydra.searchpath=" in a]
     return f"{program()} -m {shlex.join([*folders, *(a for a in arguments if not a.startswith('output.'))])}"
 
 

@@ -77,7 +77,8 @@ def run(config: Config, paths: Mapping[str, str], folder: Path) -> dict[str, Met
     copies = compare_full_frames(streams, depends, matched.source, geometry, context)
     metrics = dict(zip(matched.videos, copies.values(), strict=True))
     if network is not None:
-        aligned, size = geometry.aligned, context.family.size
+        aligned = geometry.aligned
+        size = context.family.size
         crops = {
             name: crops_of(clip.at(aligned.frame_ids), aligned.quads, size) for name, clip in matched.videos.items()
         }

@@ -111,7 +111,8 @@ def find_false_colours(video: FrameSequence) -> FalseColours | None:
 
 def find_value_range(frames: Iterable[np.ndarray]) -> ValueRange | None:
     """Return the range of all frames (H, W, C). None if they have colours or only one value."""
-    low, high = np.inf, -np.inf
+    low = np.inf
+    high = -np.inf
     for frame in frames:
         if (frame != frame[..., :1]).any():
             return None

@@ -82,7 +82,8 @@ class ArrayVideo:
         """Convert changed frames, as they are read, back to the caller's shape, range and dtype."""
         result = np.empty(self.values.shape, self.values.dtype)
         for position, frame in enumerate(frames):
-            before, change = self.values[position], frame - self[position]
+            before = self.values[position]
+            change = frame - self[position]
             if self.false_colours:
                 colours = self.scale.levels(before)
                 change = self.false_colours.restore(colours, change) - colours

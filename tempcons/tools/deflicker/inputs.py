@@ -127,7 +127,8 @@ def video_settings(edit: Clip, original: Original | None, keep_location: bool) -
     """
     if original is None or not edit.source.is_dir():
         return settings_like(edit.source, edit.fps, edit.timestamps_s, keep_location)
-    source, alignment = original.clip, original.alignment
+    source = original.clip
+    alignment = original.alignment
     positions = alignment.positions if (np.diff(alignment.positions) > 0).all() else alignment.line
     if positions[0] < -SPARE_FRAMES:
         finding = f"{edit.source.name} begins {int((positions < 0).sum())} frames before {source.source.name}"

@@ -52,7 +52,8 @@ def apply_filter(
     if not is_photo:
         settings.span.check(clip.timestamps_s)
     amounts = [1.0] if is_photo else settings.span.weights(clip.timestamps_s).tolist()
-    layers, needs_face = filter_.layers, filter_.needs_face
+    layers = filter_.layers
+    needs_face = filter_.needs_face
     adds_glasses = any(isinstance(layer, Glasses) for layer in layers)
     has_face, has_glasses, is_covered, shows_edit = np.zeros((4, len(amounts)), bool)
 

@@ -94,7 +94,8 @@ def best_frames(footage: Footage, poses: bool = False) -> list[int]:
     for side in (-1, 1) if poses else ():
         is_turned = side * (yaw - yaw[chosen[0]]) > MIN_YAW_DIFFERENCE
         costs = np.where(is_turned, base_costs + np.hypot(yaw - side * SIDE_YAW, pitch / 2), np.inf)
-        chosen += [int(costs.argmin())] if np.isfinite(costs).any() else []
+        if np.isfinite(costs).any():
+            chosen += [int(costs.argmin())]
     if poses and len(chosen) < 3:
         log.info("frame: the head turns enough for %d of 3 poses; clip.start looks at a later part", len(chosen))
     covering = _covering_set(np.column_stack([yaw, pitch]), base_costs, chosen)

@@ -77,7 +77,8 @@ class Footage:
         Raises:
             TempconsError: the clip has no such frame.
         """
-        ids, times = self.clip.frame_ids, self.clip.timestamps_s
+        ids = self.clip.frame_ids
+        times = self.clip.timestamps_s
         if isinstance(id_or_time, int):
             positions = np.flatnonzero(ids == id_or_time)
         else:

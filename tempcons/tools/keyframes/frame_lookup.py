@@ -53,7 +53,8 @@ def not_a_frame(footage: Footage, picture: Picture, position: int | None) -> Inp
 
 
 def _place_layer(footage: Footage, layer: Picture, position: int | None) -> Match:
-    size, name = footage.clip.frames.size, layer.path.name
+    size = footage.clip.frames.size
+    name = layer.path.name
     if aspect_difference(layer.pixels.shape, size) > ASPECT_TOLERANCE:
         sizes = "{1}x{0}, and the frames are {3}x{2}".format(*layer.pixels.shape[:2], *size)
         remedy = "export it with the size of the frame, not trimmed to the paint"

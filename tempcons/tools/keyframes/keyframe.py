@@ -103,7 +103,8 @@ class Keyframe:
     @property
     def likeness(self) -> Likeness:
         """The likeness of the picture's face to the frame's."""
-        patch, scale = self.face, self.head.pose.scale / self.face.view.step
+        patch = self.face
+        scale = self.head.pose.scale / self.face.view.step
         return measure_likeness(patch.picture, patch.frame, patch.view.local(self.head.points), scale)
 
     def left_out(self, others: list["Keyframe"]) -> list[str]:

@@ -76,7 +76,8 @@ def _search(
         for frame in footage.scan(COARSE_PX, "finding the painted frame"):
             detail = band_pass(frame, coarse[0].size)
             for template, values, position in zip(coarse, mismatches, known_positions, strict=True):
-                values += [template.register(detail)[1]] if position is None else []
+                if position is None:
+                    values += [template.register(detail)[1]]
     matches = []
     for picture, template, values, position in zip(pictures, coarse, mismatches, known_positions, strict=True):
         shortlist = sorted(np.argsort(values, kind="stable")[:SHORTLIST].tolist()) if position is None else [position]

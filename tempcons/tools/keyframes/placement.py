@@ -23,7 +23,8 @@ def find_placement(picture: np.ndarray, frames: Iterable[np.ndarray]) -> np.ndar
     All images are (H, W, 3) uint8. The frames needn't include the picture's own: tracking corrects the remaining error.
     """
     points, descriptors = _features(picture)
-    best, most_inliers = None, MIN_INLIERS - 1
+    best = None
+    most_inliers = MIN_INLIERS - 1
     for frame in frames if len(points) >= MIN_INLIERS else ():
         frame_points, frame_descriptors = _features(frame)
         pairs = cv2.BFMatcher().knnMatch(descriptors, frame_descriptors, 2) if len(frame_points) > 1 else []

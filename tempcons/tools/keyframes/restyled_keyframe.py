@@ -60,7 +60,8 @@ def bake_restyled(picture: np.ndarray, is_shown: np.ndarray, view: View) -> Rest
         return Cel(colour, view.grid.downsample(source), view.grid.downsample(np.dstack([*masks, maps[..., 1]])))
 
     distances = [distance_to(silhouette(head.points, old.shape) > 0.5) / head.pose.scale for head in view.heads]
-    people, added = [], matte.added * (1 - kept)  # stray hair that the frame has too is no addition
+    people = []
+    added = matte.added * (1 - kept)  # stray hair that the frame has too is no addition
     for head, distance in zip(view.heads, distances, strict=True):
         is_nearest = grown(distance == np.min(distances, 0), EDGE * scale)
         uncovered = np.zeros(3, bool)

@@ -87,7 +87,8 @@ def _write_next_frame(baked: Baked, footage: Footage) -> Path | None:
 
 def _write_results(baked: Baked, footage: Footage) -> dict[str, Path]:
     """Write the filter and the video under the first unused stem, and return the files by name."""
-    folder, name = footage.settings.root / FOLDER, f"{footage.stem}_{NAME}"
+    folder = footage.settings.root / FOLDER
+    name = f"{footage.stem}_{NAME}"
     try:
         folder.mkdir(parents=True, exist_ok=True)
         with FileLock(folder / f".{name}.lock"):  # concurrent runs may share a folder

@@ -270,7 +270,9 @@ class Separation:
         that outline, and finds added objects that the segmenter misses. In the remaining band, a pixel is a mix of the
         nearest colours on either side.
         """
-        old, new, picture = self.old_person, self.people[1], self.picture
+        old = self.old_person
+        new = self.people[1]
+        picture = self.picture
         was_empty = ~self.grown(old > POSSIBLE_PERSON, EDGE)
         empty = was_empty & (~self._closed(self.changed) | self.background) & ~self.grown(new > 0.5, EDGE / 2)
         unlike_empty = channel_max(np.abs(picture - _filled(picture, empty)))

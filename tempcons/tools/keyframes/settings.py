@@ -35,7 +35,8 @@ def parse_paint_settings(arguments: Iterable[str], known: Collection[str]) -> Pa
     Raises:
         ConfigError: an unknown name or a wrong value.
     """
-    values, apply_arguments = {}, []
+    values = {}
+    apply_arguments = []
     for name, text in key_value_pairs(arguments):
         if SHORT_NAMES.get(name, name) not in known:
             raise ConfigError("config", f"this command has no setting {name!r}", near_names(name, known))

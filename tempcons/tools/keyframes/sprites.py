@@ -250,7 +250,8 @@ def _rounded_off(film: np.ndarray, scale: float) -> tuple[np.ndarray, np.ndarray
 
 def _removal(parts: Separation, replaced: np.ndarray, uncovered: np.ndarray) -> np.ndarray:
     """Return where (H, W) the person of any frame gives way to the background: along the outline that is redrawn."""
-    was_person, is_person = parts.old_person > LIKELY_PERSON, parts.matte[0] > 0.5
+    was_person = parts.old_person > LIKELY_PERSON
+    is_person = parts.matte[0] > 0.5
     kept = was_person & is_person & ~replaced
     kept &= parts.grown(parts.grown(kept, -EDGE), 2 * EDGE)  # a sliver along the outline is the segmenter's error
     outline = was_person & ~parts.grown(was_person, -EDGE)
@@ -270,7 +271,8 @@ def _clean_plate(parts: Separation, other_frames: Iterable[np.ndarray]) -> Plate
     in_picture &= ~parts.grown(parts.background, 2 * REMOVAL_REACH)
     plate = Plate.of(parts.frame.astype(np.uint8), in_frame)
     prefers_picture = in_picture * (1 - ramp(distance_to(~in_frame) / parts.scale, (0, 2 * GAP)))
-    pixels, known = parts.frame + prefers_picture[..., None] * (parts.picture - parts.frame), in_frame | in_picture
+    pixels = parts.frame + prefers_picture[..., None] * (parts.picture - parts.frame)
+    known = in_frame | in_picture
     for other in other_frames:
         other = cv2.resize(other, known.shape[::-1], interpolation=cv2.INTER_AREA)
         person = segment_person(other, parts.points[mesh.NOSE_BRIDGE, :2], parts.scale)
@@ -282,5 +284,6 @@ def _clean_plate(parts: Separation, other_frames: Iterable[np.ndarray]) -> Plate
         revealed = shows & ~known
         border = shows & known & parts.grown(revealed, 2 * GAP)
         if border.any() and np.abs(other[border][:, :3] - pixels[border]).max(1).mean() < MISMATCH_RAMP[0]:
-            pixels[revealed], known = other[revealed][:, :3], known | shows
+            pixels[revealed] = other[revealed][:, :3]
+            known = known | shows
     return replace(plate, pixels=cv2.convertScaleAbs(fill_holes(pixels, known.astype(np.float32))))

@@ -119,12 +119,22 @@ def test_a_styles_curves_and_last_screen_show_the_result_after_the_motion_step(q
 
 def test_the_log_and_the_manifest_name_what_ran_on_reference_frames(quick, tmp_path, capsys):
     settings = ["edit=surprised", "phase=full", "inversion=pti", "inversion.pivotal.steps=8", "phase2.steps=1"]
-    ended = train([*quick, *settings], capsys, tmp_path)
+    ended = train([*quick, *settings, "trainer.precision=32-true"], capsys, tmp_path)
     assert ended.code == 0, ended.err
     folder = tmp_path / "outputs" / "latest"
     used = json.loads((folder / "manifest.json").read_bytes())["settings"]["used"]
-    assert used == {"inversion": "pti", "mapper_init": "solved", "residual_motion": False}
+    assert used == {"inversion": "pti", "precision": "32-true", "mapper_init": "solved", "residual_motion": False}
     assert read_run(folder).config["used"] == used
+
+
+def test_the_papers_whole_method_runs_on_the_default_family(quick, tmp_path, capsys):
+    method = ["inversion=pti", "recipe=paper", "stitch=paper", "phase=full", "clip.num_frames=2"]
+    without_steps = [setting for setting in quick if ".steps=" not in setting]
+    ended = train([*without_steps, *method, "inversion.pivotal.steps=16", "stitch.tuning.steps=1"], capsys, tmp_path)
+    assert ended.code == 0, ended.err
+    assert "direct edit (inversion: pti)" in ended.out
+    manifest = json.loads((tmp_path / "outputs" / "latest" / "manifest.json").read_bytes())
+    assert {"invert", "phase1", "phase2", "stitch_tuning"} <= {step["step"] for step in manifest["steps"]}
 
 
 def test_variables_of_wandb_apply_unless_a_setting_is_given(quick, tmp_path, capsys, monkeypatch):

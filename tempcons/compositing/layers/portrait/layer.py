@@ -113,12 +113,14 @@ def _observe(
     softness: float,
 ) -> Observation | None:
     """Read the part of a frame that the sprites may change; None if that is outside the frame."""
-    scale, scene = head.pose.scale, sprites[0].scene
+    scale = head.pose.scale
+    scene = sprites[0].scene
     # The grid keeps its spacing and its alignment to the frame while the head moves; otherwise the flow would jitter.
     zoom = 2.0 ** round(np.log2(scale / sprites[0].pose.scale))
     step = max(1, round(zoom * (scene.step if scene else sprites[0].pose.scale / GRID_EYES_PX)))
     box = Viewport.around(np.concatenate([sprite.bounds(head.pose) for sprite in sprites]), frame.size, MARGIN * scale)
-    left, top = box.left % (8 * step), box.top % (8 * step)
+    left = box.left % (8 * step)
+    top = box.top % (8 * step)
     view = Viewport(box.left - left, box.top - top, (box.size[0] + top, box.size[1] + left), step)
     if min(box.size) < 4 * step:
         return None

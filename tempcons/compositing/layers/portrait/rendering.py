@@ -88,7 +88,8 @@ def _without_person(
             plate = sprite.scene.plate.behind(
                 frame, observed.view, observed.image, 1 - ramp(placement.person, (0, 0.5))
             )
-            total, removed = total + weight, removed + weight * placement.removed
+            total = total + weight
+            removed = removed + weight * placement.removed
             background = cv2.addWeighted(plate, weight / total, background, 1 - weight / total, 0)
     if not removed.any():
         return pixels
@@ -112,7 +113,8 @@ def _place(sprite: Sprite, observed: Observation) -> Placement:
 
 def _warp(sprite: Sprite, placement: Placement, observed: Observation) -> np.ndarray:
     """Return a sprite's film (H, W, 4) in the frame's light, at the viewport's full resolution."""
-    view, shrink = observed.view, sprite.pose.scale / observed.head.pose.scale
+    view = observed.view
+    shrink = sprite.pose.scale / observed.head.pose.scale
     film = blur(sprite.film, 0.4 * np.sqrt(shrink**2 - 1)) if shrink > 1.2 else sprite.film  # anti-aliasing
     field = placement.field - sprite.corner.astype(np.float32)
     film = sample(film, view.upsample_field(field), cv2.INTER_CUBIC)

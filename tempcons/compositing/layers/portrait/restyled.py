@@ -129,7 +129,8 @@ def _person_fields(
     figure: Figure, head: Head | None, view: View, camera: np.ndarray
 ) -> tuple[np.ndarray, np.ndarray, float]:
     """Return a person's fields (h, w, 2) to the keyframe's source and to its picture, and the coverage."""
-    sprite, grid = figure.sprite, view.grid
+    sprite = figure.sprite
+    grid = view.grid
     field = camera if head is None else sprite.posed_field(head, grid)
     is_near = (_on_grid(figure.cel.maps, field, grid)[..., 0] > 0.5) | (view.person > 0.5)
     near = blur(grown(is_near, 1.5).astype(np.float32), 1)
