@@ -1,4 +1,4 @@
-"""Names that ``tempcons.metrics.ewarp`` had: means over frame pairs whose flow the caller gives."""
+"""Metrics of earlier releases. Most are means over frame pairs whose flow the caller gives."""
 
 from collections.abc import Callable
 from functools import partial
@@ -6,7 +6,9 @@ from functools import partial
 from torch import Tensor
 from torchmetrics import MeanMetric
 
+from tempcons.consistency.additions.step_size import code_distances
 from tempcons.consistency.metrics.ewarp import SourceFlow, e_warp
+from tempcons.networks.image_generator import ImageGenerator
 
 
 class NanMean(MeanMetric):
@@ -32,3 +34,8 @@ def running_mean(metric: MeanMetric) -> float | None:
 def e_warp_lai2018(a: Tensor, b: Tensor, flow_ab: Tensor, flow_ba: Tensor) -> Tensor:
     """Return the (B,) errors of frames (B, 3, H, W) along their source's flows (B, 2, H, W)."""
     return SourceFlow(flow_ab, flow_ba).error(a, b)
+
+
+def code_distance(generator: ImageGenerator, codes: Tensor, refined: Tensor) -> float:
+    """Return the mean distance by which a clip's codes (T, ...) have moved, in the unit of ``alpha``."""
+    return code_distances(generator, codes, refined).mean().item()

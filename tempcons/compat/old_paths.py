@@ -155,6 +155,7 @@ RENAMED = {
         "share": "safe_ratio",
     },
     "consistency.additions.patches": {"is_face_step": "is_centre_step"},
+    "consistency.additions.step_size": {"code_distance": "compat.metrics.code_distance"},
     "consistency.additions.target": {
         "consistent_change": "compat.target.solve_correction",
         "least_squares": "compat.target.least_squares",
