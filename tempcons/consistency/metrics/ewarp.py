@@ -171,6 +171,9 @@ def safe_ratio(value: float | None, reference: float | None) -> float | None:
 def _resized(images: Tensor, size: tuple[int, ...]) -> Tensor:
     if images.shape[2:] == size:
         return images
+    factor = images.shape[3] // size[1]
+    if images.shape[2:] == (factor * size[0], factor * size[1]):  # the same as "area", and faster
+        return F.avg_pool2d(images, factor)
     return F.interpolate(images, size, mode="area" if size[1] <= images.shape[3] else "bilinear")
 
 
