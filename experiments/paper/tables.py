@@ -186,7 +186,7 @@ def trade_off_table(rows: pd.DataFrame) -> str:
 def headline(paper_setting: pd.DataFrame, edits: pd.DataFrame) -> str:
     """Format the README's summary: our result and the strongest control, for both inversions."""
     cells = dict[str, Row]()
-    shown = ("E_lai", "E_long", "sharpness", "blinks")
+    shown = ("E_lai", "E_long", "LPIPS", "sharpness", "blinks")
     for inversion, rows in {"separately": paper_setting, "jointly": edits}.items():
         for method in (MOVED, "smoothed_codes") if len(rows) else ():
             row = median_cells(with_changes(rows)[rows.method == method])
