@@ -115,7 +115,8 @@ class Training:
             label,
             self.settings.epochs,
             epoch_steps=self.epoch_steps,
-            callbacks=[SaveByTime(folder / LAST_CHECKPOINT), MaskImages(folder, with_anchor), *callbacks],
+            # SaveByTime comes last, as it must know whether one of the callbacks has scheduled a validation.
+            callbacks=[MaskImages(folder, with_anchor), *callbacks, SaveByTime(folder / LAST_CHECKPOINT)],
             logger=loggers,
             validates=pairs.validation is not None,
         )
