@@ -5,7 +5,7 @@ from typing import Any
 
 from tempcons.base.settings.components import Component
 from tempcons.base.settings.recipes import resolve_recipes
-from tempcons.base.settings.typed import convert_value
+from tempcons.base.settings.typed import build_dataclass
 from tempcons.consistency.edited_video import Domain
 from tempcons.consistency.settings import PHASES, RECIPE, Recipe, build_recipe
 from tempcons.errors import ConfigError, check_number, near_names
@@ -47,14 +47,12 @@ def build_method_settings(raw: dict[str, Any], composed: dict[str, Any], selecto
         ConfigError: the first invalid setting.
     """
     recipes = resolve_recipes(raw, RECIPE, selectors, on_mesh=False)
-    return MethodSettings(
-        phase=convert_value(str, composed.get("phase"), "phase"),
-        seed=convert_value(int, composed.get("seed"), "seed"),
-        anchor=convert_value(int | None, composed.get("anchor"), "anchor"),
-        anchor_window=convert_value(int | None, composed.get("anchor_window"), "anchor_window"),
-        domain=convert_value(Domain, recipes["domain"]["name"], "domain"),
-        recipe=build_recipe(recipes),
-        trainer=TrainerConfig.from_settings(composed["trainer"], composed.get("callbacks") or {}),
-        logger=parse_loggers(composed.get("logger") or {}),
-        composed=composed | recipes,
-    )
+    values = {name: composed[name] for name in ("phase", "seed", "anchor", "anchor_window") if name in composed}
+    values |= {
+        "domain": recipes["domain"]["name"],
+        "recipe": build_recipe(recipes),
+        "trainer": TrainerConfig.from_settings(composed["trainer"], composed.get("callbacks") or {}),
+        "logger": parse_loggers(composed.get("logger") or {}),
+        "composed": composed | recipes,
+    }
+    return build_dataclass(MethodSettings, values, "")
