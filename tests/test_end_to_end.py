@@ -130,7 +130,9 @@ def test_a_result_loads_without_the_cache(base, edit, request):
     folder = base.run(f"{edit}_stored", f"edit={edit}", "phase=both")
     cache = base.folder / "cache"
     stages = [step for step in read(folder, "manifest.json")["steps"] if step["step"] in ("phase2", "motion")]
-    rendered, moved = (np.load(Path(stage["path"], "frames.npy")) for stage in stages)  # before they are encoded
+    phase2, motion, _ = stages  # the last one warps the direct edit, for the summary
+    rendered = np.load(Path(phase2["path"], "frames.npy"))  # before they are encoded
+    moved = np.load(Path(motion["path"], "frames.npy"))
     request.addfinalizer(partial(cache.rename(cache.with_name("moved")).rename, cache))
     result = tempcons.load(folder)
     assert np.abs(to_frames(result.frames) - rendered.astype(int)).max() <= 1
@@ -161,7 +163,7 @@ def test_the_terminal_shows_a_line_for_each_stage_and_the_file_has_all(base, cap
         *("composite and encode", "metrics and report"),
     ]
     lines = ended.out.splitlines()
-    assert len(lines) < 45
+    assert len(lines) < 45, ended.out
     assert not any("[INFO]" in line for line in lines)
     assert "(1 epoch, at most 2 steps per" in ended.out
     assert all(len(line) <= 100 for line in lines if str(base.folder) not in line)

@@ -1,5 +1,6 @@
 """The last screen of a run."""
 
+from tempcons.consistency.stage_names import MOVED
 from tempcons.run.metrics.columns import columns_of
 from tempcons.run.metrics.identity import IDENTITY
 from tempcons.run.metrics.table import print_cells, print_table
@@ -11,12 +12,15 @@ def print_metrics(run: Run) -> None:
     """Print a run's summary, or its whole table if the user asked for more rows or columns."""
     rows = run.summaries
     has_extras = rows.keys() - ROWS or rows["direct"].keys() & IDENTITY
-    if has_extras or "lpips" not in run.result:
+    is_whole_table = has_extras or "lpips" not in run.result
+    if is_whole_table:
         print_table(run.title, rows, columns_of(rows), baseline="direct")
     else:
         title = f"{run.title}: flicker (warping errors in 1e-4, lower is better) and its cost"
         print_cells(title, summary_table(rows, run.inversion))
-    if gain := describe_gain(rows):
+    gain = describe_gain(rows)
+    is_gain_in_table = is_whole_table and MOVED not in rows  # its percentages compare with the direct edit
+    if gain and not is_gain_in_table:
         print(gain)
     if run.are_references:
         print("The table compares a few reference frames. phase=both measures neighbouring frames.")
@@ -25,4 +29,3 @@ def print_metrics(run: Run) -> None:
         after = run.face["result"]["flicker_1"]
         if before is not None and after is not None:
             print(f"In the delivered video, flicker_1 goes from {before:.2f} to {after:.2f}. The source has 1.")
-    print()
