@@ -47,7 +47,8 @@ def build_method_settings(raw: dict[str, Any], composed: dict[str, Any], selecto
         ConfigError: the first invalid setting.
     """
     recipes = resolve_recipes(raw, RECIPE, selectors, on_mesh=False)
-    values = {name: composed[name] for name in ("phase", "seed", "anchor", "anchor_window") if name in composed}
+    plain_names = ["phase", "seed", "anchor", "anchor_window"]
+    values: dict[str, Any] = {name: composed[name] for name in plain_names if name in composed}
     values |= {
         "domain": recipes["domain"]["name"],
         "recipe": build_recipe(recipes),
