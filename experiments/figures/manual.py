@@ -2,6 +2,8 @@
 
 from pathlib import Path
 
+import pandas as pd
+
 from experiments.benchmarks import tables as benchmarks
 from experiments.figures.pages import with_origin
 from experiments.figures.raw import read_rows
@@ -15,7 +17,8 @@ SHOWN = [name for name, table in TABLES.items() if table.in_manual]
 
 def format_blocks(raw: Path) -> dict[str, str]:
     """Return the contents of the pages' blocks by name, given the folder of the raw files."""
-    headline = paper.headline(*(read_rows(raw / f"{name}.csv") for name in ("paper_setting", "edits")))
+    both_domains = [read_rows(raw / f"{name}.csv") for name in ("table1", "table2")]
+    headline = paper.headline(pd.concat(both_domains, ignore_index=True))
     return {name: format_table(raw, name) for name in SHOWN} | {"headline": headline}
 
 

@@ -45,6 +45,7 @@ PHASE_TITLES = {"latent": "phase 1 alone", "generator": "phase 2 alone", "both":
 FLOWS = {"e_warp": "E_warp, DIS", "e_warp_2": "E_warp, Farneback"}
 ERRORS = FLOWS | {"e_warp_lai2018": "E_lai", "e_long": "E_long"}
 KEPT = {"followed": "followed", "sharpness": "sharpness", "coarse_detail": "coarse detail"}
+MAIN_COLUMNS = "E_lai", "E_long", "LPIPS", "sharpness", "blinks"  # besides E_warp
 
 
 def with_changes(rows: pd.DataFrame) -> pd.DataFrame:
@@ -91,6 +92,11 @@ def method_cells(runs: pd.DataFrame) -> Row:
     )
 
 
+def brief(cells: Row) -> Row:
+    """Keep the main columns of a row, with E_warp along DIS only."""
+    return {"E_warp": cells[FLOWS["e_warp"]]} | {title: cells[title] for title in MAIN_COLUMNS if title in cells}
+
+
 def published_cells(table: str, row: str, method: str) -> Row:
     """Format the paper's change of E_warp from its direct edit, and its LPIPS."""
     figures = PUBLISHED.loc[table].loc[row]
@@ -131,7 +137,8 @@ def ablation_table(rows: pd.DataFrame) -> str:
         runs = results[(results.domain == domain) & (results.phase == phase)]
         if len(runs):
             title = f"{DOMAINS[domain]}, {PHASE_TITLES[phase]}"
-            cells[title] = {"edits": runs.edit.nunique()} | mean_cells(runs) | published_cells("3", domain, phase)
+            measured = {"edits": runs.edit.nunique()} | brief(mean_cells(runs))
+            cells[title] = measured | published_cells("3", domain, phase)
     return markdown("`recipe=paper`", cells)
 
 
@@ -148,10 +155,8 @@ def cases_table(rows: pd.DataFrame) -> str:
     measured = [name for name in METHODS if name in set(rows.method)]
     methods = {METHODS[name]: median_cells(rows[rows.method == name]) for name in measured}
     edits = {f"`{edit}`, `{clip}`": runs for (edit, clip), runs in rows.groupby(["edit", "clip"])}
-    tables = [
-        markdown(f"median of {rows.job.nunique()} runs", methods),
-        markdown("tempcons, by edit", {name: median_cells(runs[runs.is_result]) for name, runs in edits.items()}),
-    ]
+    results = {name: brief(median_cells(runs[runs.is_result])) for name, runs in edits.items()}
+    tables = [markdown(f"median of {rows.job.nunique()} runs", methods), markdown("tempcons, by edit", results)]
     if (rows.phase == "full").all():
         scores = pd.DataFrame({name: rows[f"delivered_{name}"] for name in (*FLICKER, *OTHERS)})
         videos = {
@@ -183,17 +188,14 @@ def trade_off_table(rows: pd.DataFrame) -> str:
     return markdown(f"seeds: {rows.seed.nunique()}", cells)
 
 
-def headline(paper_setting: pd.DataFrame, edits: pd.DataFrame) -> str:
-    """Format the README's summary: our result and the strongest control, for both inversions."""
-    cells = dict[str, Row]()
-    shown = ("E_lai", "E_long", "LPIPS", "sharpness", "blinks")
-    for inversion, rows in {"separately": paper_setting, "jointly": edits}.items():
-        for method in (MOVED, "smoothed_codes") if len(rows) else ():
-            row = median_cells(with_changes(rows)[rows.method == method])
-            cells[f"{inversion}, {METHODS[method]}"] = {"E_warp": row[FLOWS["e_warp"]]} | {
-                key: row[key] for key in shown
-            }
-    return markdown("frames inverted, method", cells)
+def headline(rows: pd.DataFrame) -> str:
+    """Format the README's summary, given the rows of Tables 1 and 2."""
+    if rows.empty:
+        return "Not measured."
+    rows = with_changes(rows)
+    means = {title: brief(mean_cells(rows[rows.method == method])) for method, title in COMPARED.items()}
+    del means[COMPARED["direct"]]
+    return markdown(f"mean of {rows.edit.nunique()} edits", means)
 
 
 def command(*settings: str) -> str:
@@ -215,15 +217,15 @@ def of_paper(name: str, format_rows: Callable[[pd.DataFrame], str]) -> Table:
 
 
 ON_REQUEST = (
-    of_paper("table1", partial(edits_table, "1")),
-    of_paper("table2", partial(edits_table, "2")),
-    of_paper("table3", ablation_table),
+    of_cases("paper_setting", jobs.CASES, *jobs.SEPARATELY, *jobs.WITH_CONTROLS),
     Table("parts", jobs.part_jobs, parts_table, " ".join(["python train.py -m", *jobs.SKETCH, "seed=0,1,2 SETTINGS"])),
     of_cases("styles", jobs.STYLE_CLIPS, "metrics=all"),
 )
 TABLES = (
     Table("sweep", jobs.trade_off_jobs, trade_off_table, " ".join(["python train.py -m", *jobs.SKETCH, *jobs.GRID])),
     of_cases("edits", jobs.CASES, *jobs.WITH_CONTROLS),
-    of_cases("paper_setting", jobs.CASES, *jobs.SEPARATELY, *jobs.WITH_CONTROLS),
+    of_paper("table1", partial(edits_table, "1")),
+    of_paper("table2", partial(edits_table, "2")),
+    of_paper("table3", ablation_table),
     *(replace(table, in_manual=False) for table in ON_REQUEST),
 )

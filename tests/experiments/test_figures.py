@@ -15,7 +15,7 @@ from experiments.figures.pages import BLOCK, fill_pages
 from experiments.figures.raw import RAW, measured_commit, read_rows
 from experiments.paper import jobs
 from experiments.paper.bfloat16 import RoundedProducts
-from experiments.paper.tables import COMPARED, error_cell, with_changes, with_shared_start
+from experiments.paper.tables import COMPARED, error_cell, headline, with_changes, with_shared_start
 from experiments.table import Job, Options, Table, markdown
 from tempcons.api import compose
 from tempcons.base.settings.hydra_internals import expand_jobs
@@ -131,6 +131,15 @@ def test_the_papers_changes_stand_beside_those_of_its_methods():
     lines = TABLES["table1"].format(rows.assign(**OTHER_COLUMNS)).splitlines()
     assert lines[3] == "| Deep Video Prior | -50 % | 0.100 | - | -61 % | 0.197 |"
     assert lines[4] == "| `recipe=paper` | -10 % | 0.100 | - | -22 % | 0.128 |"
+
+
+def test_the_headline_weights_all_edits_equally():
+    rows = pd.DataFrame({"method": list(COMPARED)}).assign(**OTHER_COLUMNS)
+    calm = rows.assign(e_warp=[1e-4, *[9e-5] * 6])
+    flickering = rows.assign(job="b", edit="b", e_warp=[1e-3, *[5e-4] * 6], lpips=0.3, blinks=0.5)
+    lines = headline(pd.concat([calm, flickering], ignore_index=True)).splitlines()
+    assert lines[0] == "| mean of 2 edits | E_warp | LPIPS | blinks |"
+    assert lines[2] == "| Deep Video Prior | -30 % | 0.200 | 0.50 |"
 
 
 def test_each_seed_has_its_own_direct_edit_which_all_its_jobs_must_share():
