@@ -101,7 +101,7 @@ def published_cells(table: str, row: str, method: str) -> Row:
     """Format the paper's change of E_warp from its direct edit, and its LPIPS."""
     figures = PUBLISHED.loc[table].loc[row]
     change = figures.e_warp[method] / figures.e_warp["direct"] - 1
-    return {"published E_warp": f"{100 * change:+.0f} %", "published LPIPS": f"{figures.lpips[method]:.3f}"}
+    return {"published E_warp, LPIPS": f"{100 * change:+.0f} %, {figures.lpips[method]:.3f}"}
 
 
 def mean_cells(runs: pd.DataFrame) -> Row:
@@ -181,10 +181,11 @@ def parts_table(rows: pd.DataFrame) -> str:
 def trade_off_table(rows: pd.DataFrame) -> str:
     """Format a row for each setting of the sweep, over its seeds."""
     results = with_shared_start(rows).query("is_result")
-    cells = {
-        f"`{settings}`": method_cells(runs) | {name: spread(runs[name], 3) for name in ("code_distance", "drift")}
-        for settings, runs in results.groupby(results.settings.str.replace(r" ?seed=\d+", "", regex=True))
-    }
+    without_seed = results.settings.str.replace(r" ?seed=\d+", "", regex=True)
+    cells = {}
+    for settings, runs in results.groupby(without_seed):
+        distances = {name: spread(runs[name], 3) for name in ("code_distance", "drift")}
+        cells[f"`{settings}`"] = brief(method_cells(runs)) | distances
     return markdown(f"seeds: {rows.seed.nunique()}", cells)
 
 

@@ -129,8 +129,8 @@ def test_a_mean_change_is_the_mean_of_the_runs_changes():
 def test_the_papers_changes_stand_beside_those_of_its_methods():
     rows = pd.DataFrame({"method": list(COMPARED), "e_warp": [2e-4, 1e-4, 1.8e-4, *[6e-5] * 4]})
     lines = TABLES["table1"].format(rows.assign(**OTHER_COLUMNS)).splitlines()
-    assert lines[3] == "| Deep Video Prior | -50 % | 0.100 | - | -61 % | 0.197 |"
-    assert lines[4] == "| `recipe=paper` | -10 % | 0.100 | - | -22 % | 0.128 |"
+    assert lines[3] == "| Deep Video Prior | -50 % | 0.100 | - | -61 %, 0.197 |"
+    assert lines[4] == "| `recipe=paper` | -10 % | 0.100 | - | -22 %, 0.128 |"
 
 
 def test_the_headline_weights_all_edits_equally():
@@ -162,7 +162,7 @@ def test_table_3_has_a_row_for_each_measured_phase():
     rows = pd.DataFrame({"method": ["direct", "phase1", "phase2"], "e_warp": [2e-4, 1.8e-4, 1e-4]})
     rows = rows.assign(domain="in", phase="both", is_result=[False, False, True], **OTHER_COLUMNS)
     lines = TABLES["table3"].format(rows).splitlines()[2:]
-    assert lines == ["| in-domain, both phases | 1 | -50 % | 0.100 | - | -59 % | 0.125 |"]
+    assert lines == ["| in-domain, both phases | 1 | -50 % | 0.100 | - | -59 %, 0.125 |"]
 
 
 def test_missing_values_are_dashes():
