@@ -32,7 +32,7 @@ PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md")), *sorted(CONF
 # A command ends with its line or its inline code, or where a comment continues in prose.
 COMMAND = re.compile(r"(?:train\.py|(?:^|(?<=`))tempcons) (.*?)(?=`|$|  +[a-z-]+[ :]| \(| lists )", re.MULTILINE)
 PLACEHOLDERS = {"CLIP": "talk.mp4", "PATH": "talk.mp4", "EDIT": "beard", "STYLE": "nada_elf", " SETTINGS": ""}
-PLACEHOLDERS |= {"table1|table2": "table1", "NAME=VALUE ...": "seed=1"}
+PLACEHOLDERS |= {"table1|table2": "table1", "NAME=VALUE ...": "seed=1", "START": "22"}
 EXPERIMENTS = sorted(path.stem for path in (CONF / "experiment").glob("*.yaml"))
 
 
