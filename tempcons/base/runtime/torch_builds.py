@@ -53,17 +53,18 @@ def runnable_build(driver: int, capability: int) -> str | None:
 
 
 def query_driver() -> tuple[int, int] | None:
-    """Return the driver's major version and the first GPU's compute capability (86 for 8.6), or None without them.
+    """Return the driver's major version and the highest compute capability of its GPUs (86 for 8.6), or None.
 
-    This asks ``nvidia-smi``, which works with any build of PyTorch.
+    This asks ``nvidia-smi``, which works with any build of PyTorch. It lists the cards by slot, so an old display card
+    may come first, whereas CUDA puts the fastest first.
     """
     command = ["nvidia-smi", "--query-gpu=driver_version,compute_cap", "--format=csv,noheader"]
     try:
         answer = subprocess.run(command, capture_output=True, encoding="utf-8", errors="replace", timeout=10).stdout
     except (OSError, subprocess.TimeoutExpired):
         return None
-    match = re.search(r"^(\d+)[\d.]*, (\d+)\.(\d)$", answer, re.MULTILINE)
-    return (int(match[1]), int(match[2] + match[3])) if match else None
+    rows = re.findall(r"^(\d+)[\d.]*, (\d+)\.(\d)$", answer, re.MULTILINE)
+    return max(((int(driver), int(major + minor)) for driver, major, minor in rows), default=None)
 
 
 def has_nvidia_card() -> bool:

@@ -53,6 +53,7 @@ def machine(tmp_path, monkeypatch) -> Callable[..., None]:
     [
         ("13.2", "550.54.14, 8.6", "a newer one may; to use the GPU, run: make setup TORCH=cu126"),
         (None, "580.65.06, 8.9\n580.65.06, 8.9", "built without CUDA; to use the GPU, run: make setup TORCH=cu130"),
+        (None, "580.65.06, 6.1\n580.65.06, 12.0", "run: make setup TORCH=cu130"),
         (None, "580.65.06, 6.1", "run: make setup TORCH=cu126"),
         (None, "535.104.05, 7.5", "run: make setup TORCH=cu126"),
         ("13.2", "570.133.07, 12.0", "update NVIDIA's driver from 570 to 580 or later"),
@@ -107,6 +108,8 @@ def test_the_command_suits_the_environment(tmp_path, monkeypatch):
     [
         ("580.65.06, 8.9", "0x10de", False, "cu130"),
         ("580.65.06, 6.1", "0x10de", False, "cu126"),
+        ("580.65.06, 6.1\n580.65.06, 12.0", "0x10de", False, "cu130"),
+        ("580.65.06, 12.0\n580.65.06, 6.1", "0x10de", False, "cu130"),
         ("550.54.14, 8.6", "0x10de", True, "cu126"),
         ("515.65.01, 7.0", "0x10de", False, "cpu"),
         (MISMATCH, "0x10de", False, "cu130"),
