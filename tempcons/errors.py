@@ -86,6 +86,21 @@ class NotCachedError(Exception):
     """A dry run reached a stage that isn't in the cache."""
 
 
+def first_cause(error: BaseException) -> BaseException:
+    """Return the error that started it all, if the cleaning up after it has failed too.
+
+    An error that was raised on purpose in place of another one explains that one, and is kept.
+    """
+    while not (isinstance(error, TempconsError) or error.__suppress_context__ or error.__context__ is None):
+        error = error.__context__
+    return error
+
+
+def describe_error(error: BaseException) -> str:
+    """Return an error's message. Unless the error is one of ours, its type comes first."""
+    return str(error) if isinstance(error, TempconsError) else f"{type(error).__name__}: {error}"
+
+
 def near_names(name: str, known: Iterable[str]) -> str:
     """Return the hint 'did you mean a, b?' for a misspelt name, or the list of all names if none is close."""
     names = sorted(set(known))

@@ -9,6 +9,7 @@ import numpy as np
 import pandas as pd
 import pytest
 from composed import parsed
+from faulty_loss import FaultyLoss
 from file_limit import few_open_files
 from small_family import small_context
 from tiny import CPU, tiny_edited, tiny_recipe
@@ -17,8 +18,9 @@ from tiny_family import face_frames
 from videos import encode
 
 from tempcons.base.frames import PACKED
-from tempcons.consistency.settings import PhaseSettings
+from tempcons.consistency.settings import LossConfig, PhaseSettings
 from tempcons.errors import ConfigError
+from tempcons.networks.training.processes import TrainingProcessError
 from tempcons.run import pipeline
 from tempcons.run.cached_phases import CachedPhases
 
@@ -65,3 +67,10 @@ def test_an_error_in_a_worker_process_keeps_its_type_and_message(tmp_path):
     recipe = tiny_recipe(phase2=PhaseSettings(1e30, 1, steps=1))
     with pytest.raises(ConfigError, match="training diverged in epoch 1"):
         CachedPhases.of(edited, recipe, small_context(tmp_path, trainer=replace(CPU, devices=2))).run("generator")
+
+
+def test_an_unexpected_error_in_a_worker_process_is_named_in_one_line(tmp_path):
+    recipe = tiny_recipe(losses={"faulty": LossConfig.of(FaultyLoss, 1.0)})
+    context = small_context(tmp_path, trainer=replace(CPU, devices=2))
+    with pytest.raises(TrainingProcessError, match=r"^ZeroDivisionError: only on the second device$"):
+        CachedPhases.of(tiny_edited(), recipe, context).run("generator")

@@ -2,7 +2,7 @@
 # Both phases also take any other argument of Lightning's Trainer, such as +trainer.gradient_clip_val=1.
 name: default
 accelerator: auto
-# The number of devices that share the frame pairs of a clip; -1 takes all GPUs. Each job of a sweep uses one device.
+# The number of devices that share the frame pairs of a clip; -1 takes all GPUs.
 devices: 1
 precision: auto  # bf16-mixed on a CPU that has instructions for it, else 32-true
 num_threads: null

@@ -6,7 +6,7 @@ import sys
 import time
 from argparse import Namespace
 from collections.abc import Sequence
-from contextlib import redirect_stdout, suppress
+from contextlib import nullcontext, redirect_stdout, suppress
 from pathlib import Path
 
 import hydra
@@ -14,6 +14,7 @@ from hydra.core.hydra_config import HydraConfig
 from hydra.types import RunMode
 from omegaconf import Container, DictConfig, OmegaConf
 
+from tempcons.base.runtime.process_state import preserve_environment
 from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import lazy_help_allowed, parse_flags, register_file_source
@@ -115,7 +116,9 @@ def main(arguments: Sequence[str]) -> None:
         if not flags.multirun and "torch" not in sys.modules:
             spin_if_idle()
         try:
-            train()
+            # A sweep passes its GPUs and threads to the jobs in environment variables.
+            with preserve_environment() if flags.multirun else nullcontext():
+                train()
         except ValueError as error:  # Optuna's sweeper asks for the best trial even if there is none
             if "No trials are completed" not in str(error):
                 raise

@@ -8,7 +8,7 @@ import torch
 
 from tempcons.base.runtime.process_state import use_driver_check
 from tempcons.errors import ConfigError, TempconsError
-from tempcons.networks.training.gpu import gpu_problem, gpu_remedy
+from tempcons.networks.training.gpu import check_gpus, gpu_problem, gpu_remedy
 from tempcons.networks.training.ranks import warn_of_torchrun
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.weights.settings import FamilyConfig
@@ -23,7 +23,7 @@ def pick_device(trainer: TrainerConfig, family: FamilyConfig) -> torch.device:
     """Choose the device that stages compute on. A GPU that is there but can't be used gets a warning.
 
     Raises:
-        ConfigError: there is no usable GPU, although the trainer or the family requires one.
+        ConfigError: there are fewer usable GPUs than the trainer or the family requires.
     """
     use_driver_check()
     warn_of_torchrun()
@@ -31,6 +31,7 @@ def pick_device(trainer: TrainerConfig, family: FamilyConfig) -> torch.device:
         return torch.device("cpu")
     problem = gpu_problem()
     if problem is None:
+        check_gpus(trainer.device_count)
         if trainer.precision not in ("auto", trainer.used_precision):
             log.warning("this GPU has no bfloat16, so the run computes in float32, which needs more memory")
         return torch.device("cuda")

@@ -8,6 +8,7 @@ from xdist.scheduler import LoadFileScheduling
 LONGEST_FIRST = (
     "tests/app/test_page_",
     "tests/tools/keyframes/",
+    "tests/run/sweep/test_gpu_presets.py",
     "tests/run/test_stale_results.py",
     "tests/editing/styles/",
     "tests/test_flicker.py",

@@ -32,7 +32,8 @@ from tempcons.networks.training.callbacks import (
     build_callbacks,
     restore_best,
 )
-from tempcons.networks.training.processes import SpawnedDDP, relay_messages
+from tempcons.networks.training.gpu import check_gpus
+from tempcons.networks.training.processes import SpawnedDDP, relay_messages, standard_start_method
 from tempcons.networks.training.ranks import as_rank_zero
 from tempcons.networks.training.settings import TrainerConfig
 
@@ -75,7 +76,7 @@ def fit(
     """
     checkpoint = folder / LAST_CHECKPOINT
     phase = name.split()[0]
-    with warnings.catch_warnings(), preserve_determinism(), as_rank_zero():
+    with warnings.catch_warnings(), preserve_determinism(), as_rank_zero(), standard_start_method():
         for message in IGNORED_WARNINGS:
             warnings.filterwarnings("ignore", message=message)
         users_callbacks = build_callbacks(trainer, folder, phase)
@@ -154,9 +155,8 @@ def _strategy(config: TrainerConfig) -> Strategy | str:
     """Return the Lightning strategy: one process per device."""
     if config.device_count == 1:
         return "auto"
-    gpus = torch.cuda.device_count() if config.uses_gpu else 0
-    if gpus and config.devices > gpus:
-        raise ConfigError("config", f"trainer.devices = {config.devices}, but there are {gpus} GPUs", "set it lower")
+    if config.uses_gpu:
+        check_gpus(config.device_count)
     return SpawnedDDP(IGNORED_WARNINGS)
 
 

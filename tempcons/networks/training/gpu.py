@@ -19,6 +19,7 @@ from tempcons.base.runtime.torch_builds import (
     query_driver,
     runnable_build,
 )
+from tempcons.errors import ConfigError
 
 AMPERE = 8  # the first major compute capability for which cuDNN has bfloat16
 
@@ -33,7 +34,30 @@ def gpu_problem() -> str | None:
             if torch.version.cuda is None and torch.version.hip is None:
                 return f"PyTorch {torch.__version__} is built without CUDA"
             return f"PyTorch {torch.__version__} finds none (check nvidia-smi)"
-        card = torch.cuda.get_device_properties(0)
+    return _missing_code(0)
+
+
+def unsupported_gpus() -> dict[int, str]:
+    """Return the visible GPUs that PyTorch has no code for, such as an old display card: a reason for each index."""
+    use_driver_check()
+    count = torch.cuda.device_count() if torch.cuda.is_available() else 0
+    return {index: problem for index in range(count) if (problem := _missing_code(index))}
+
+
+def check_gpus(count: int) -> None:
+    """Raise ConfigError unless the first ``count`` GPUs exist and can be used."""
+    present = torch.cuda.device_count()
+    if count > present:
+        raise ConfigError("config", f"trainer.devices = {count}, but there are {present} GPUs", "set it lower")
+    for index, problem in unsupported_gpus().items():
+        if index < count:
+            finding = f"trainer.devices includes GPU {index}, but {problem}"
+            raise ConfigError("config", finding, "list the other GPUs in CUDA_VISIBLE_DEVICES")
+
+
+def _missing_code(index: int) -> str | None:
+    with warnings.catch_warnings(action="ignore"):
+        card = torch.cuda.get_device_properties(index)
     archs = torch.cuda.get_arch_list()
     if torch.version.cuda is None or not archs or any(supports_arch(arch, card.major, card.minor) for arch in archs):
         return None

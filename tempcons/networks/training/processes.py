@@ -7,7 +7,7 @@ import warnings
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
-from multiprocessing import Pipe, set_start_method
+from multiprocessing import Pipe, get_all_start_methods, get_start_method, set_start_method
 from multiprocessing.connection import Connection
 from multiprocessing.reduction import ForkingPickler
 from threading import Thread
@@ -24,12 +24,16 @@ from torch.utils.data import default_convert
 from tempcons.base.runtime.allocator import KEEPING, keep_freed_memory
 from tempcons.base.runtime.events import Event, emit, subscribe
 from tempcons.base.runtime.process_state import use_driver_check
-from tempcons.errors import TempconsError
+from tempcons.errors import TempconsError, describe_error, first_cause
 
 START_METHOD: Literal["spawn", "forkserver"] = "spawn"  # CUDA doesn't survive a fork, and Windows has no fork server
 PACKAGE_LOG = logging.getLogger("tempcons")
 # Only rank 0 logs metrics, and the strides of depthwise kernels don't matter.
 HARMLESS_WARNINGS = (".*sync_dist=True.*", "Grad strides do not match.*")
+
+
+class TrainingProcessError(Exception):
+    """The first unexpected error among the processes of ``trainer.devices``. The others then fail because of it."""
 
 
 class _PipeHandler(logging.Handler):
@@ -89,8 +93,11 @@ class _Launcher(_MultiProcessingLauncher):
         try:
             with subscribe(self._strategy.pipe.send):
                 super()._wrapping_function(*args, **kwargs)
-        except (TempconsError, torch.cuda.OutOfMemoryError) as error:
-            self._strategy.pipe.send(error)
+        except Exception as error:
+            cause = first_cause(error)
+            if not isinstance(cause, TempconsError | torch.cuda.OutOfMemoryError):  # it may not survive pickling
+                cause = TrainingProcessError(describe_error(cause))
+            self._strategy.pipe.send(cause)
             raise
 
 
@@ -165,8 +172,25 @@ def collate_by_value(samples: list[dict[str, Tensor]]) -> dict[str, Tensor]:
 
 
 @contextmanager
+def standard_start_method() -> Iterator[None]:
+    """Start processes in the system's usual way, if a library has made its own way the default.
+
+    joblib does so in its workers, and PyTorch can't start a data loader's workers that way.
+    """
+    method = get_start_method(allow_none=True)
+    if method is None or method in get_all_start_methods():
+        yield
+        return
+    set_start_method(None, force=True)
+    try:
+        yield
+    finally:
+        set_start_method(method, force=True)
+
+
+@contextmanager
 def relay_messages(strategy: Strategy) -> Iterator[None]:
-    """Forward the logs and events of a :class:`SpawnedDDP`'s processes, and re-raise user errors with their type."""
+    """Forward the logs and events of a :class:`SpawnedDDP`'s processes, and raise the first of their errors."""
     if not isinstance(strategy, SpawnedDDP):
         yield
         return

@@ -1,6 +1,6 @@
 """Hydra callback that runs before and after a sweep."""
 
-import os
+import math
 import shutil
 import sys
 from importlib import import_module
@@ -17,7 +17,7 @@ from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.migration import renew
 from tempcons.base.settings.saved_run import load_saved_run
 from tempcons.errors import ConfigError, InputError
-from tempcons.run.sweep.gpu import JOB_GPUS_ENV, visible_gpus
+from tempcons.run.sweep.launchers import check_devices, prepare_launcher
 from tempcons.run.sweep.names import sweep_arguments, swept_settings
 from tempcons.run.sweep.search import describe_best, is_search, prepare_search
 
@@ -31,20 +31,18 @@ class SweepCallback(Callback):
     """
 
     def on_multirun_start(self, config: DictConfig, **kwargs: Any) -> None:
-        """Exit with an error if a plugin isn't installed, the grid has no jobs, or an objective is wrong."""
+        """Exit with an error if a plugin is missing, the grid has no jobs, or an objective or the devices are wrong."""
         with report_errors():
             renew_grid(config)
             require_plugin(config, "launcher", "cluster")
             require_plugin(config, "sweeper", "sweeps")
+            check_devices(config, config.hydra)
             if is_search(config.hydra):
                 prepare_search(config)
+                job_count = config.hydra.sweeper.get("n_trials", sys.maxsize)
             else:
-                check_grid(sweep_arguments(config.hydra.sweeper.params, config.hydra.overrides.task))
-        if config.hydra.launcher._target_.endswith(".LocalLauncher"):  # submitit hides all GPUs from its jobs
-            os.environ[JOB_GPUS_ENV] = visible_gpus()
-        elif config.hydra.launcher._target_.endswith(".BasicLauncher") and (count := count_gpus(config)) > 1:
-            remedy = f"hydra/launcher=joblib hydra.launcher.n_jobs={count}"
-            print(f"sweep: jobs run one at a time, on one of {count} GPUs; to use all, add {remedy}", file=sys.stderr)
+                job_count = count_jobs(sweep_arguments(config.hydra.sweeper.params, config.hydra.overrides.task))
+            prepare_launcher(config, job_count)
         print(f"sweep: {config.hydra.sweep.dir}", flush=True)
 
     def on_multirun_end(self, config: DictConfig, **kwargs: Any) -> None:
@@ -70,9 +68,12 @@ class SweepCallback(Callback):
         except (InputError, OSError) as error:
             print(f"no report: {error}", file=sys.stderr)
         finally:
-            if has_unfinished := not jobs.state.isin(["done", "skipped"]).all():
+            if any(jobs.state == "failed"):
+                advice = "correct these errors first; the same command then runs only the unfinished jobs"
+                print(f"{advice}. Each job's traceback is in its status.json", file=sys.stderr)
+            elif any(jobs.state == "missing"):
                 print("repeat the command to run only the unfinished jobs", file=sys.stderr)
-            if has_unfinished or not any(jobs.state == "done"):
+            if any(jobs.state.isin(["failed", "missing"])) or not any(jobs.state == "done"):
                 sys.exit(1)
 
 
@@ -110,20 +111,19 @@ def renew_grid(config: DictConfig) -> None:
             config.hydra.sweeper.params = dict(key_value_pairs(renewed))
 
 
-def count_gpus(config: DictConfig) -> int:
-    """Count the GPUs that a sweep's jobs may use."""
-    return 0 if config.trainer.accelerator == "cpu" else len(list(filter(None, visible_gpus().split(","))))
-
-
-def check_grid(arguments: list[str]) -> None:
-    """Raise ConfigError if a swept setting has no values, or infinitely many."""
+def count_jobs(arguments: list[str]) -> int:
+    """Return the size of a grid; ConfigError if a swept setting has no values, or infinitely many."""
     hydra = GlobalHydra.instance()
     parser = OverridesParser.create(hydra.config_loader() if hydra.is_initialized() else None)
+    counts = {}  # by setting, because the command line replaces the values of an experiment's grid
     for override in parser.parse_overrides(arguments):
         if override.is_interval_sweep():
             raise ConfigError("sweep", f"{override.input_line} is not a grid", "use range(), or hydra/sweeper=pareto")
-        if override.is_sweep_override() and next(override.sweep_string_iterator(), None) is None:
+        count = len(list(override.sweep_string_iterator())) if override.is_sweep_override() else 1
+        if not count:
             raise ConfigError("sweep", f"{override.input_line} has no values", "--help lists the options of each group")
+        counts[override.get_key_element()] = count
+    return math.prod(counts.values())
 
 
 def require_plugin(config: DictConfig, kind: str, extra: str) -> None:

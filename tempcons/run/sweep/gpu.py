@@ -9,12 +9,16 @@ from pathlib import Path
 
 from filelock import FileLock, Timeout
 
+from tempcons.base.runtime.machine import NO_GPUS
+
 VISIBLE_GPUS_ENV = "CUDA_VISIBLE_DEVICES"
-# A copy of it, for launchers that overwrite CUDA_VISIBLE_DEVICES in their jobs.
+# The GPUs from which a job reserves one, in the same format. If it is empty, jobs reserve none and hide none.
 JOB_GPUS_ENV = "TEMPCONS_GPUS"
 POLL_INTERVAL_S = 1.0
 # Each Slurm job, step and task may number its GPUs from 0, so these ids are part of a lock's name.
 SLURM_ID_VARIABLES = ("SLURM_JOB_ID", "SLURM_STEP_ID", "SLURM_PROCID")
+
+_claims: list[FileLock] = []  # they are held until the process ends
 
 
 @contextmanager
@@ -28,7 +32,10 @@ def reserve_gpu(accelerator: str = "auto") -> Iterator[None]:
         return
     import torch
 
-    os.environ[VISIBLE_GPUS_ENV], lock = wait_for_free_gpu(gpus.split(","))
+    claimed = claim_gpu(gpus)
+    name, lock = wait_for_free_gpu([claimed] if claimed else gpus)
+    os.environ[VISIBLE_GPUS_ENV] = name
+    os.environ.pop(JOB_GPUS_ENV, None)
     try:
         yield
     finally:
@@ -36,25 +43,44 @@ def reserve_gpu(accelerator: str = "auto") -> Iterator[None]:
         lock.release()
 
 
-def visible_gpus() -> str:
-    """Return the GPUs that this process may use, in the format of ``CUDA_VISIBLE_DEVICES``: "0,1"."""
+def visible_gpus() -> list[str]:
+    """Return the GPUs that this process may use, as ``CUDA_VISIBLE_DEVICES`` names them."""
+    listed = os.environ.get(JOB_GPUS_ENV, os.environ.get(VISIBLE_GPUS_ENV))
+    if listed is not None:
+        return [name for name in listed.split(",") if name not in NO_GPUS]
     import torch
 
-    # Counting devices doesn't initialise CUDA.
-    all_gpus = ",".join(map(str, range(torch.cuda.device_count())))
-    return os.environ.get(JOB_GPUS_ENV, os.environ.get(VISIBLE_GPUS_ENV, all_gpus))
+    return [str(index) for index in range(torch.cuda.device_count())]  # counting doesn't initialise CUDA
+
+
+def claim_gpu(gpus: list[str]) -> str | None:
+    """Claim a GPU that no living process has claimed, and return it; None if there is none.
+
+    A GPU is also free between two jobs of its process. A second process that took it then would have to share it for
+    the rest of the sweep, while another GPU stayed idle.
+    """
+    for name in gpus:
+        if claim := _try_lock(name, "claim"):
+            _claims.append(claim)
+            return name
+    return None
 
 
 def wait_for_free_gpu(gpus: list[str]) -> tuple[str, FileLock]:
-    """Wait for a GPU that no other process has locked, and return it with its lock."""
-    owner = "".join(f"{os.environ[name]}-" for name in SLURM_ID_VARIABLES if name in os.environ)
+    """Wait for a GPU on which no job is running, and return it with its lock."""
     while True:
         for name in gpus:
-            file = f"tempcons-gpu-{owner}{name.replace('/', '_')}.lock"
-            lock = FileLock(Path(tempfile.gettempdir()) / file, mode=0o666)
-            try:
-                lock.acquire(timeout=0)
+            if lock := _try_lock(name, "lock"):
                 return name, lock
-            except Timeout:
-                continue
         time.sleep(POLL_INTERVAL_S)
+
+
+def _try_lock(gpu: str, suffix: str) -> FileLock | None:
+    owner = "".join(f"{os.environ[name]}-" for name in SLURM_ID_VARIABLES if name in os.environ)
+    file = f"tempcons-gpu-{owner}{gpu.replace('/', '_')}.{suffix}"
+    lock = FileLock(Path(tempfile.gettempdir()) / file, mode=0o666)
+    try:
+        lock.acquire(timeout=0)
+    except Timeout:
+        return None
+    return lock

@@ -24,11 +24,12 @@ from tempcons.base.settings.folders import PACKAGE, make_importable
 from tempcons.base.settings.old_names import ENDS
 from tempcons.base.settings.origin import Origin
 from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE, effect_table
-from tempcons.errors import ConfigError, MissingWeightsError, TempconsError
+from tempcons.errors import MissingWeightsError, TempconsError, describe_error, first_cause
 from tempcons.networks.training.job_log import begin_attempt
 from tempcons.networks.training.logger_settings import log_destinations
 from tempcons.networks.weights.registry import why_unavailable
 from tempcons.run.sweep.gpu import reserve_gpu
+from tempcons.run.sweep.launchers import check_devices
 from tempcons.run.sweep.names import run_name
 from tempcons.run.sweep.search import Objectives, is_search, objective_names, select_objectives
 
@@ -43,7 +44,9 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
     A job that fails records its error and returns None, so that the other jobs continue. One that needs weights which
     nobody has published counts as skipped, as repeating it wouldn't help.
     """
+    hydra = HydraConfig.get()
     try:
+        check_devices(config, hydra)
         with explain_unwritable():
             metrics = run_once(config, folder)
     except Exception as error:
@@ -55,12 +58,11 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
             log.warning("%s is skipped: %s", folder.name, reason)
             write_json(folder / STATUS, {"state": "skipped", "error": reason})
             return None
-        is_known = isinstance(error, TempconsError)
-        text = str(error) if is_known else f"{type(error).__name__}: {error}"
-        log.error("%s failed: %s", folder.name, text, exc_info=not is_known)
+        cause = first_cause(error)
+        text = describe_error(cause)
+        log.error("%s failed: %s", folder.name, text, exc_info=not isinstance(cause, TempconsError))
         write_json(folder / STATUS, {"state": "failed", "error": text, "traceback": traceback.format_exc()})
         return None
-    hydra = HydraConfig.get()
     if not is_search(hydra):
         return None
     with report_errors():  # the sweeper would go on after an exception, but not after an exit
@@ -91,12 +93,7 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
     """Run the job in ``folder`` unless it is finished and logged, and return its metrics.
 
     The folder is locked because a job on a cluster may outlive the command that started it.
-
-    Raises:
-        ConfigError: the job asks for several devices; a sweep runs one job per device.
     """
-    if config.trainer.devices != 1:
-        raise ConfigError("config", f"trainer.devices = {config.trainer.devices} in a sweep", "leave it at 1")
     with FileLock(folder / ".lock"):
         status = read_status(folder)
         code = code_key(config, job_origin().folders)

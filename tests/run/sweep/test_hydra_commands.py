@@ -194,7 +194,7 @@ def test_a_saved_run_runs_no_foreign_code_unasked(run, file, old, new, tmp_path,
 def test_a_sweep_says_how_to_use_all_gpus(run, gpus, is_told, tmp_path, capsys, monkeypatch):
     monkeypatch.setenv("TEMPCONS_GPUS", gpus)
     monkeypatch.setenv("CUDA_VISIBLE_DEVICES", gpus)
-    assert ("hydra.launcher.n_jobs=4" in train(["-m", "seed=1"], capsys, tmp_path).err) == is_told
+    assert ("add hydra/launcher=joblib" in train(["-m", "seed=1"], capsys, tmp_path).err) == is_told
 
 
 def test_the_grid_of_an_experiment_may_have_old_names(run, tmp_path):

@@ -14,6 +14,7 @@ from unittest.mock import Mock
 import hydra
 import pytest
 from filelock import FileLock, Timeout
+from launchers import launched_by, sweep_environment
 from omegaconf import OmegaConf
 
 from tempcons.base.cache import write_json
@@ -29,12 +30,6 @@ pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[3]
 APP = ROOT / "tests" / "helpers" / "sweep_app.py"
-PLUGINS = {"submitit_local": "submitit", "ray": "ray"}
-LOCAL_RAY = [
-    "hydra.launcher.ray.init.address=local",
-    "+hydra.launcher.ray.init.num_cpus=2",
-    "+hydra.launcher.ray.init.include_dashboard=false",
-]
 
 
 def compose(*overrides: str) -> Any:
@@ -45,13 +40,9 @@ def compose(*overrides: str) -> Any:
 
 def start(root: Path, *arguments: str, **environment: str) -> subprocess.Popen[str]:
     """Start a sweep of the stand-in application, in its own process group."""
-    paths = os.pathsep.join([str(ROOT), str(ROOT / "tests" / "helpers"), os.environ["PYTHONPATH"]])
-    # Ray stays on this machine. Without this file in the home folder, it would ask the metadata addresses of clouds.
-    (root / "ray_bootstrap_config.yaml").write_text("{}", encoding="utf-8")
-    environment |= {"HOME": str(root), "RAY_AUTH_MODE": "disabled", "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0"}
     return subprocess.Popen(
         [sys.executable, str(APP), "-m", f"output.root={root}", "sweep.name=s", "trainer=cpu", *arguments],
-        env=os.environ | {"OMP_NUM_THREADS": "1", "PYTHONPATH": paths} | environment,
+        env=sweep_environment(root) | environment,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,
@@ -64,14 +55,6 @@ def sweep(root: Path, *arguments: str) -> tuple[int, str]:
     started = start(root, *arguments)
     output, _ = started.communicate(timeout=600)
     return started.returncode, output
-
-
-def launched_by(launcher: str) -> list[str]:
-    """Return the arguments for a launcher; skips the test if its plugin isn't installed."""
-    if launcher != "basic":
-        name = f"hydra_plugins.hydra_{PLUGINS[launcher]}_launcher"
-        pytest.importorskip(name, reason="the extra 'cluster' isn't installed")
-    return [f"hydra/launcher={launcher}", *(LOCAL_RAY if launcher == "ray" else [])]
 
 
 def wait_until(ready: Callable[[], bool], running: subprocess.Popen[str]) -> None:
@@ -165,16 +148,6 @@ def test_each_job_has_a_gpu_of_its_own(slurm_job: str, tmp_path: Path, monkeypat
     FileLock(first).acquire(timeout=0)
 
 
-def test_jobs_of_submitit_see_the_gpus(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    pytest.importorskip("hydra_plugins.hydra_submitit_launcher", reason="the extra 'cluster' isn't installed")
-    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
-    monkeypatch.setattr(os, "environ", os.environ | {"CUDA_VISIBLE_DEVICES": "2,5"})
-    callback.SweepCallback().on_multirun_start(compose("hydra/launcher=submitit_local"))
-    os.environ["CUDA_VISIBLE_DEVICES"] = ""  # what submitit sets
-    with reserve_gpu():
-        assert os.environ["CUDA_VISIBLE_DEVICES"] == "2"
-
-
 def test_a_job_killed_before_its_settings_were_written_was_not_started(tmp_path: Path) -> None:
     for name, overrides in {"0": "- alpha=0.04\n", "1": ""}.items():
         (tmp_path / name / "config").mkdir(parents=True)
@@ -212,6 +185,7 @@ def test_failing_job_does_not_stop_the_others(tmp_path: Path) -> None:
     assert "2 done, 2 failed" in output, output
     assert "failed: alpha=-1: config: alpha = -1; use 0 or more" in output
     assert "failed: alpha=2: ValueError: a fault of the program" in output
+    assert "repeat the command" not in output
     assert output.index("E_lai") < output.index("failed: alpha=-1")
     assert "drift" not in output
 
