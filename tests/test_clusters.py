@@ -70,7 +70,7 @@ def test_eight_devices_train_phase_1_as_far_as_one(tmp_path, mapper):
     phases = phases_of(tiny_edited(), recipe, tmp_path / "eight", trainer=replace(CPU, devices=8))
     assert torch.equal(phases.refine_codes().codes, one.codes)
     assert not torch.equal(one.codes, phases.video.codes)
-    assert phases.training("phase2").trainer.devices == 8
+    assert phases.plan("phase2").trainer.devices == 8
 
 
 @pytest.mark.parametrize(("capability", "precision"), [("7.5", "32-true"), ("8.0", "bf16-mixed")])

@@ -28,6 +28,7 @@ CODE_BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
 SOURCE_SUFFIXES = (".py", ".yaml", ".js", ".html", ".toml")
 # Fields of Config that are derived, or that the reference lists as groups.
 NOT_SETTINGS = {"composed", "others", "mesh_recipe", "recipe", "compare", "baselines", "logger", "inversion.pivot"}
+NOT_SETTINGS |= {"typed"}
 NOT_SETTINGS |= {"may_run_own_code", "edit.span", "edit.definition", "edit.trained", "edit.weights", "edit.first_layer"}
 NOT_SETTINGS |= {"trainer.arguments", "trainer.callbacks", "trainer.root_dir", "inversion", "family.flow.network"}
 # Settings that are converted before they reach a dataclass.

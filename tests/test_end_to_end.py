@@ -165,7 +165,7 @@ def test_the_terminal_shows_a_line_for_each_stage_and_the_file_has_all(base, cap
     lines = ended.out.splitlines()
     assert len(lines) < 45, ended.out
     assert not any("[INFO]" in line for line in lines)
-    assert "(1 epoch, at most 2 steps per" in ended.out
+    assert "(2 steps in 1 epoch" in ended.out
     assert all(len(line) <= 100 for line in lines if str(base.folder) not in line)
     assert "[tempcons.base.cache.stages][INFO] - metrics: " in (folder / "train.log").read_text(encoding="utf-8")
 

@@ -47,12 +47,15 @@ detach_masks: true
 # This MLP reads how a frame's code differs from the other codes. The paper's MLP (levels) reads the code itself.
 # Preconditioned gradient descent trains it instead of Adam, so phase1.lr has another scale than in the paper.
 mapper: motion
-# With "calm", phase 1 starts at codes that change little over time, with a tenth of phase1.lr, and each phase's target
-# is its own start. That needs neighbouring frames and their source. Otherwise, or with "solved", a target is solved, and
-# phase 1 starts at the residuals that ridge regression finds for it. The ridge grows with lambda_rf / alpha.
+# With "calm", phase 1 starts at codes that change little over time, and each phase's target is its own start. That
+# needs neighbouring frames and their source. Otherwise, or with "solved", a target is solved, and phase 1 starts at the
+# residuals that ridge regression finds for it. The ridge grows with lambda_rf / alpha.
 mapper_init: ${domain.tempcons.mapper_init}
+calm_lr_factor: 0.1  # at the calm codes, phase 1 trains at this times phase1.lr; with more, its steps add flicker
 thumbnails: ${budget.thumbnails}  # in-domain, phase 1 trains on the generator's low-resolution proxy
 residual_motion: true
+# Devices that divide a phase's steps multiply its learning rates and weight decay by their number to this power.
+device_lr_power: 0.5
 # With a patch below 1, a step renders only one square of both frames. The four corners take turns, and every third step
 # takes the eyes and the mouth.
 phase1:
@@ -70,8 +73,9 @@ phase2:
   epochs: 1
   schedule: cosine
   warm_up: 0.05
-  kernel_lr: ${domain.tempcons.phase2.kernel_lr}
-  noise_lr: ${domain.tempcons.phase2.noise_lr}
+  # The domain's two rates hold at an lr of 1.0e-3, and follow any other in proportion.
+  kernel_lr: ${in_proportion:${domain.tempcons.phase2.kernel_lr},${.lr},1.0e-3}
+  noise_lr: ${in_proportion:${domain.tempcons.phase2.noise_lr},${.lr},1.0e-3}
   steps: ${domain.tempcons.phase2.steps}
   growth: ${budget.growth}
   divide_steps: ${oc.select:budget.divide_steps,true}

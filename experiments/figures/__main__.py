@@ -3,7 +3,7 @@
     python -m experiments.figures CLIPS                      all tables of the manual; takes hours
     python -m experiments.figures CLIPS edits styles         only these; one that the manual lacks is printed
     python -m experiments.figures CLIPS --missing            only the rows that no commit has measured
-    python -m experiments.figures                            measure nothing; write the pages from the raw files
+    python -m experiments.figures                            measure nothing; write the pages from raw/ and conf/
 
 experiments/README.md lists the files that CLIPS must hold. Each job's rows go into experiments/figures/raw as soon as
 it ends, so the same command resumes, also on another machine. Speed is measured last, and needs an idle machine.

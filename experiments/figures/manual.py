@@ -5,6 +5,7 @@ from pathlib import Path
 import pandas as pd
 
 from experiments.benchmarks import tables as benchmarks
+from experiments.figures.defaults import format_defaults
 from experiments.figures.pages import with_origin
 from experiments.figures.raw import read_rows
 from experiments.folders import ROOT
@@ -19,7 +20,7 @@ def format_blocks(raw: Path) -> dict[str, str]:
     """Return the contents of the pages' blocks by name, given the folder of the raw files."""
     both_domains = [read_rows(raw / f"{name}.csv") for name in ("table1", "table2")]
     headline = paper.headline(pd.concat(both_domains, ignore_index=True))
-    return {name: format_table(raw, name) for name in SHOWN} | {"headline": headline}
+    return {name: format_table(raw, name) for name in SHOWN} | {"headline": headline, "defaults": format_defaults()}
 
 
 def format_table(raw: Path, name: str) -> str:

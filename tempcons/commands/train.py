@@ -49,10 +49,13 @@ def train(config: DictConfig) -> Objectives | None:
 def print_job_settings(package: str | None) -> None:
     """Print ``--cfg job``: Hydra's own output, with the budget, domain and recipe of a run on this machine.
 
+    Comments at the end say what the phases train with, as far as that is known before the clip is read.
+
     Raises:
         ConfigError: there is no setting or group named ``package``.
     """
-    from tempcons.consistency.settings import RECIPE  # slow to import
+    from tempcons.consistency.plan import TRAINED, plan_phase  # slow to import
+    from tempcons.consistency.settings import RECIPE
     from tempcons.networks.training.settings import computes_on_gpu
     from tempcons.run.config import parse
 
@@ -63,9 +66,15 @@ def print_job_settings(package: str | None) -> None:
     composed = DictConfig(OmegaConf.create(unresolved.getvalue()))
     origin = Origin.of_job(composed.pop("hydra"))
     config = composed
+    plans: list[str] = []
     with suppress(ConfigError):  # settings that are missing or wrong are still shown
         config = OmegaConf.create(settings_of_run(composed, origin, computes_on_gpu(composed)))
-        used = parse(composed, origin).composed
+        settings = parse(composed, origin)
+        used = settings.composed
+        for phase in TRAINED[settings.phase] if settings.layer_kinds and not settings.draft else ():
+            plan = plan_phase(phase, settings.measured_recipe, settings.phase_input, settings.trainer)
+            if package in (None, ROOT_PACKAGE, phase):
+                plans.append(f"# {phase} trains with: {plan.describe()}")
         config.update({name: used[name] for name in (*RECIPE, "compare", "domain") if name in used})
     is_whole = package in (None, ROOT_PACKAGE)
     shown = config if is_whole else OmegaConf.select(config, str(package))
@@ -74,7 +83,7 @@ def print_job_settings(package: str | None) -> None:
     if isinstance(shown, Container):
         OmegaConf.resolve(shown)
         shown = ("" if is_whole else f"# @package {package}\n") + OmegaConf.to_yaml(shown).removesuffix("\n")
-    print(shown)
+    print(shown, *plans, sep="\n")
 
 
 def check_flags(flags: Namespace) -> None:

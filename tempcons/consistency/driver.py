@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 from tempfile import TemporaryDirectory, mkdtemp
+from typing import Any
 
 import torch
 from pytorch_lightning.loggers import Logger
@@ -17,21 +18,22 @@ from torch import Tensor, nn
 from tempcons.base.frames import Frames
 from tempcons.consistency.additions.motion import fit_motion, move_frames
 from tempcons.consistency.additions.sharpness_guard import Guarded, SharpnessGuard, report_blur
-from tempcons.consistency.additions.start import CALM_RATE, Start
+from tempcons.consistency.additions.start import Start
 from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.flow_masks import FlowMaskCallback
-from tempcons.consistency.generator_phase import GeneratorTunePhase
+from tempcons.consistency.generator_phase import GeneratorTunePhase, tunes_kernels
 from tempcons.consistency.latent_phase import LatentMLPPhase, build_mapper
+from tempcons.consistency.monitoring.mask_images import MaskImages
 from tempcons.consistency.monitoring.measuring import Measurements
 from tempcons.consistency.monitoring.monitor import Monitor
-from tempcons.consistency.pairs import AnchorPairDataModule
+from tempcons.consistency.pairs import AnchorPairDataModule, PairDataset, frame_pairs
 from tempcons.consistency.phase import ConsistencyPhase
+from tempcons.consistency.plan import TRAINED, PhaseInput, PhasePlan, plan_phase, possible_recipe
 from tempcons.consistency.settings import PHASES, Recipe
 from tempcons.consistency.stage_names import MOVED
-from tempcons.consistency.training import Training
+from tempcons.consistency.training import train_phase
 from tempcons.errors import ConfigError
 from tempcons.networks.phase_networks import PhaseNetworks
-from tempcons.networks.thumbnail import Thumbnails
 from tempcons.networks.training.settings import TrainerConfig
 
 # Trains a phase in a folder, and renders its frames into a file, or for None into memory.
@@ -119,22 +121,18 @@ class Phases:
         """Create the module of phase 1, with the recipe's MLP unless another is given."""
         video = self.video
         networks = self.networks
-        recipe = self.recipe.on_devices(self.training("phase1").trainer.device_count)
+        recipe = self.plan("phase1", has_own_mapper=mapper is not None).recipe
         torch.manual_seed(self.seed)  # the random state would depend on which earlier stages were cached
-        proxy = None
-        if recipe.thumbnails and video.domain == "in" and networks.flow_size <= Thumbnails.size:
-            proxy = networks.thumbnails(video.generator)
+        proxy = networks.thumbnails(video.generator) if recipe.thumbnails else None
         if mapper is None:
             mapper = build_mapper(video, recipe, self.start.residuals)
-            if self.start.kind == "calm":
-                recipe = replace(recipe, phase1=recipe.phase1.with_rates_times(CALM_RATE))
         flow_masks = FlowMaskCallback(networks.flow, networks.flow_size, recipe)
         return LatentMLPPhase(video.generator, mapper, networks.perceptual, recipe, proxy, flow_masks=flow_masks)
 
     def generator_phase(self) -> GeneratorTunePhase:
         """Create the module of phase 2."""
         networks = self.networks
-        recipe = self.recipe.on_devices(self.trainer.device_count)
+        recipe = self.plan("phase2").recipe
         return GeneratorTunePhase(
             generator=self.video.generator,
             sample_codes=networks.sample_codes,
@@ -147,7 +145,7 @@ class Phases:
         )
 
     def pairs(
-        self, codes: Tensor | None = None, validates: bool = True, frames: Frames | None = None
+        self, codes: Tensor | None = None, validates: bool = True, frames: Frames | None = None, passes: int = 1
     ) -> AnchorPairDataModule:
         """Create the data module for a phase.
 
@@ -155,6 +153,7 @@ class Phases:
             codes: (T, ...) those of phase 2. None takes the direct edit's, for phase 1.
             validates: choose the validation pairs, for which the direct edit is measured once.
             frames: those of ``codes``, if they have been rendered already.
+            passes: how often an epoch goes over the pairs.
         """
         validation = self.measurements.validation if validates else None
         if codes is None:
@@ -172,18 +171,24 @@ class Phases:
             workers=self.trainer.workers,
             rare_frames=self.recipe.rare_frames,
             validation=validation,
+            passes=passes,
         )
 
     def fit(self, module: ConsistencyPhase, folder: Path, refined: Rendering | None = None) -> None:
         """Train a phase's module in a folder, on the result of phase 1 or else on the direct edit."""
         phase = module.phase_name
+        plan = replace(self.plan(phase), recipe=module.recipe)  # a given mapper has other rates than the recipe's
         if phase == "phase1":
-            pairs = self.pairs(validates=self.monitor.validates)
+            pairs = self.pairs(validates=self.monitor.validates, passes=plan.passes)
         else:
             start = refined or self.video
-            pairs = self.pairs(start.codes, self.monitor.validates, start.frames)
-        callbacks = self.monitor.callbacks(phase, folder, follows_phase1=refined is not None)
-        self.training(phase).fit(module, pairs, folder, callbacks, self.loggers(phase))
+            pairs = self.pairs(start.codes, self.monitor.validates, start.frames, plan.passes)
+        mask_images = MaskImages(folder, PairDataset(self.video, pairs.dataset.codes, "anchor", None))
+        callbacks = [mask_images, *self.monitor.callbacks(phase, folder, follows_phase1=refined is not None)]
+        if plan.trainer.device_count > 1:  # other processes train, and one of them needs this one's GPU
+            module.cpu()
+            self.networks.leave_device()
+        train_phase(plan, module, pairs, folder, callbacks, self.loggers(phase))
 
     def _trained(self, phase: str, codes: Tensor, train: TrainPhase) -> Guarded:
         """Train a phase that starts at these codes. A subclass may take the result from a cache instead."""
@@ -206,17 +211,36 @@ class Phases:
     @property
     def used_recipe(self) -> Recipe:
         """The recipe with the start and the motion step that are possible for this video."""
-        restores_motion = self.recipe.residual_motion and self.video.can_follow_source
-        return replace(self.recipe, mapper_init=self.start.kind, residual_motion=restores_motion)
+        return possible_recipe(self.recipe, self.video.can_follow_source)
 
-    def training(self, phase: str) -> Training:
-        """Return the devices and the length of "phase1" or "phase2"."""
-        return Training(phase, self.video, self.recipe, self.networks, self.trainer)
+    @property
+    def phase_input(self) -> PhaseInput:
+        """What the plans depend on, of the video and the networks."""
+        video = self.video
+        return PhaseInput(
+            domain=video.domain,
+            can_follow_source=video.can_follow_source,
+            frames=len(video.codes),
+            pairs=len(frame_pairs(video.windows, video.scenes, self.recipe.pairs)),
+            flow_size=self.networks.flow_size,
+            has_proxy=self.networks.has_proxy(video.generator),
+            has_kernels=tunes_kernels(video.generator, self.recipe, video.domain == "in"),
+            has_moving_noises=video.generator.has_moving_noises,
+        )
+
+    def plan(self, phase: str, has_own_mapper: bool = False) -> PhasePlan:
+        """Return the steps, learning rates, patch, start and devices that "phase1" or "phase2" trains with."""
+        return plan_phase(phase, self.recipe, self.phase_input, self.trainer, has_own_mapper)
+
+    def plan_record(self, phase: str = "both") -> dict[str, Any]:
+        """Return the plans of the phases that :meth:`run` trains as plain values, and whether a motion step follows."""
+        records: dict[str, Any] = {name: self.plan(name).record() for name in TRAINED[phase]}
+        return records | {"motion_step": bool(records) and self.used_recipe.residual_motion}
 
     @cached_property
     def start(self) -> Start:
         """Where phase 1 starts, and the targets of both phases."""
-        return Start(self.video, self.recipe, self.networks)
+        return Start(self.video, self.used_recipe, self.networks)
 
     @cached_property
     def measurements(self) -> Measurements:

@@ -18,6 +18,7 @@ from tempcons.errors import ConfigError
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.training.losses import nearby_codes
+from tempcons.networks.training.muon import is_kernel
 
 
 class GeneratorTunePhase(ConsistencyPhase):
@@ -148,8 +149,20 @@ class GeneratorTunePhase(ConsistencyPhase):
 
 def last_tuned_layer(generator: ImageGenerator, recipe: Recipe, in_domain: bool) -> int | None:
     """Return the last layer that phase 2 tunes, or None for all. Out-of-domain, the paper freezes 8 of 18."""
-    frozen = 0 if in_domain else round(recipe.frozen_share * generator.num_layers)
-    if not frozen:
-        return recipe.last_layer
-    last_unfrozen = generator.num_layers - frozen - 1
-    return last_unfrozen if recipe.last_layer is None else min(recipe.last_layer, last_unfrozen)
+    limits = (recipe.last_layer, last_unfrozen_layer(generator.num_layers, recipe.frozen_share, in_domain))
+    return min((limit for limit in limits if limit is not None), default=None)
+
+
+def last_unfrozen_layer(num_layers: int, frozen_share: float, in_domain: bool) -> int | None:
+    """Return the last layer that ``frozen_share`` leaves to phase 2, or None for all."""
+    frozen = 0 if in_domain else round(frozen_share * num_layers)
+    return num_layers - frozen - 1 if frozen else None
+
+
+def tunes_kernels(generator: ImageGenerator, recipe: Recipe, in_domain: bool) -> bool:
+    """Return whether the layers that phase 2 tunes have a kernel for Muon."""
+    last = last_tuned_layer(generator, recipe, in_domain)
+    later = set() if last is None else set(map(id, generator.layer_parameters(last + 1)))
+    return any(
+        is_kernel(weight) for weight in generator.layer_parameters(recipe.first_layer) if id(weight) not in later
+    )

@@ -41,6 +41,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
         workers: number of data loader processes.
         rare_frames: every third step takes pairs by the ``rarity`` of their second frame, if the edit has one.
         validation: the pairs that :meth:`val_dataloader` gives; None for no validation.
+        passes: how often an epoch goes over the pairs, each time in another order.
 
     Example:
         >>> import tempcons, torch
@@ -63,6 +64,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
         workers: int = 0,
         rare_frames: bool = False,
         validation: ValidationPairs | None = None,
+        passes: int = 1,
     ) -> None:
         super().__init__()
         self.dataset = PairDataset(edited, codes, pairs, target)
@@ -71,6 +73,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
         self.workers = workers
         self.rarity = edited.rarity if rare_frames else None
         self.validation = validation
+        self.passes = passes
         self.resumed_at: tuple[int, int] | None = None  # the epoch, and how many of its samples are done
 
     def state_dict(self) -> dict[str, int]:
@@ -93,10 +96,12 @@ class AnchorPairDataModule(pl.LightningDataModule):
     def train_dataloader(self) -> DataLoader:
         world_size = self.trainer.world_size if self.trainer else 1
         rank = self.trainer.global_rank if self.trainer else 0
-        sampler: DistributedSampler = DistributedSampler(self.dataset, world_size, rank, seed=self.seed)
+        sampler = PassSampler(self.dataset, world_size, rank, self.seed, self.passes)
         if self.rarity is not None and len(self.dataset):
             weights = self.rarity[[frame for _, frame in self.dataset.pairs]]
-            sampler = RaritySampler(self.dataset, world_size, rank, self.seed, weights, self.pairs_per_step)
+            sampler = RaritySampler(
+                self.dataset, world_size, rank, self.seed, weights, self.pairs_per_step, self.passes
+            )
         return DataLoader(
             self.dataset,
             batch_size=self.pairs_per_step,
@@ -130,13 +135,17 @@ def neighbour_pairs(scenes: Sequence[range]) -> list[Pair]:
     return [(i, i + 1) for scene in scenes for i in scene[:-1]]
 
 
+def frame_pairs(windows: Sequence[AnchorWindow], scenes: Sequence[range], kind: str) -> list[Pair]:
+    """Return the pairs of one pass over a video. ``kind`` is "anchor", "neighbour" or "both"."""
+    pairs = anchor_pairs(windows) * ANCHOR_REPEATS[kind]
+    return pairs if kind == "anchor" else pairs + neighbour_pairs(scenes)
+
+
 class PairDataset(Dataset):
     """The codes and images of frame pairs, which :class:`AnchorPairDataModule` batches."""
 
     def __init__(self, edited: EditedVideo, codes: Tensor, pairs: str, target: Frames | None) -> None:
-        self.pairs = anchor_pairs(edited.windows) * ANCHOR_REPEATS[pairs]
-        if pairs in ("neighbour", "both"):
-            self.pairs += neighbour_pairs(edited.scenes)
+        self.pairs = frame_pairs(edited.windows, edited.scenes, pairs)
         self.codes = codes.detach().cpu()
         self.frame_ids = edited.frame_ids
         self.masks = edited.masks
@@ -163,11 +172,31 @@ class PairDataset(Dataset):
         return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images}
 
 
-class RaritySampler(DistributedSampler):
+class PassSampler(DistributedSampler):
+    """Gives a device its part of the pairs ``passes`` times in each epoch, shuffled anew each time."""
+
+    def __init__(self, dataset: Dataset, world_size: int, rank: int, seed: int, passes: int = 1) -> None:
+        super().__init__(dataset, world_size, rank, seed=seed)
+        self.passes = passes
+
+    def __len__(self) -> int:
+        return self.passes * self.num_samples
+
+    def __iter__(self) -> Iterator[int]:
+        one_pass: DistributedSampler = DistributedSampler(self.dataset, self.num_replicas, self.rank, seed=self.seed)
+        first = self.epoch * self.passes
+        for number in range(first, first + self.passes):
+            one_pass.set_epoch(number)
+            yield from one_pass
+
+
+class RaritySampler(PassSampler):
     """Shuffles the N pairs. A step whose patch lies at the centre samples its pair by ``weights`` (N,) instead."""
 
-    def __init__(self, dataset: Dataset, world_size: int, rank: int, seed: int, weights: Tensor, batch: int) -> None:
-        super().__init__(dataset, world_size, rank, seed=seed)
+    def __init__(
+        self, dataset: Dataset, world_size: int, rank: int, seed: int, weights: Tensor, batch: int, passes: int = 1
+    ) -> None:
+        super().__init__(dataset, world_size, rank, seed, passes)
         self.cumulative = weights.double().cumsum(0) / weights.double().sum()
         self.batch = batch
 
@@ -191,6 +220,9 @@ class ResumedSampler(DistributedSampler):
         self.sampler = sampler
         self.done = {epoch: done}
         self.set_epoch(epoch)  # a loader's workers begin before Lightning sets it
+
+    def __len__(self) -> int:
+        return len(self.sampler)
 
     def __iter__(self) -> Iterator[int]:
         self.sampler.set_epoch(self.epoch)

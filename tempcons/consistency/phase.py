@@ -168,7 +168,7 @@ class ConsistencyPhase(PartialCheckpointModule):
         fused = not self.trainer.gradient_clip_val  # in mixed precision, Lightning can't clip with a fused optimiser
         groups = parameter_groups(trained, settings.lr, settings.kernel_lr, lr_scale)
         if noises:
-            groups.append({"params": list(noises), "lr": settings.noise_lr})
+            groups.append({"params": list(noises), "lr": settings.noise_lr, "setting": "noise_lr"})
         return self.with_schedule(Muon(groups, settings.lr, fused=fused))
 
     def with_schedule(self, optimiser: torch.optim.Optimizer, rise: int = 1) -> OptimizerLRScheduler:

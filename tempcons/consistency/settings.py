@@ -1,7 +1,5 @@
 """Settings of the two phases. This module can be imported without Lightning."""
 
-import logging
-from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any, Literal
 
@@ -11,8 +9,6 @@ from tempcons.base.settings.typed import build_dataclass, convert_value, setting
 from tempcons.errors import ConfigError, check_number
 from tempcons.networks.training.settings import WARM_UP_FRACTION, Schedule
 
-log = logging.getLogger(__name__)
-
 MapperInit = Literal["zero", "random", "solved", "calm"]
 
 PHASE_NAMES = ("phase1", "phase2")
@@ -20,6 +16,18 @@ OWN_TERMS = ("photo", "eps", "rf", "r", "m", "target", "sharp")  # names of the 
 PHASES = ("direct", "latent", "generator", "both", "full")  # the values of the setting ``phase``
 # The section of the logged settings that names the inversion, the precision, and the recipe's replaced values.
 USED = "used"
+PLAN = "plan"  # the section that says what each phase has trained with; see :mod:`.plan`
+RATES = ("lr", "kernel_lr", "noise_lr")  # the learning rates of a phase, one for each kind of parameter
+MOTION_WARM_UP_STEPS = 8  # the preconditioner of mapper=motion must have seen this many gradients
+# Settings that only one phase reads.
+ONLY_PHASE1 = (
+    *("alpha", "lambda_rf", "mapper", "mapper_init", "calm_lr_factor", "thumbnails", "target_pixels", "fixed_anchor"),
+    "phase1",
+)
+ONLY_PHASE2 = (
+    *("lambda_r", "r_factor", "lambda_m", "outside_power", "regularise_every", "weight_decay", "max_r_weight"),
+    *("first_layer", "last_layer", "frozen_share", "phase2"),
+)
 
 
 @dataclass(frozen=True)
@@ -47,30 +55,30 @@ class LossConfig:
 
 @dataclass(frozen=True)
 class PhaseSettings:
-    """Optimiser settings of one phase."""
+    """Optimiser settings of one phase. :func:`~tempcons.consistency.plan.plan_phase` adapts them to a run."""
 
     lr: float  # learning rate of Adam, or of the SGD that trains the mappers "motion" and "frames"
-    epochs: int  # an epoch is one pass over the pairs, unless ``steps`` limits it
+    epochs: int  # an epoch is one pass over the pairs, unless ``steps`` gives its length
     schedule: Schedule = "constant"  # after the warm-up: "constant" (the paper), or "cosine", which decays to 0
     # learning rate of Muon for the generator's convolution kernels; None: Adam trains them too
     kernel_lr: float | None = None
-    steps: int | None = None  # maximum number of optimiser steps per epoch; 0: no training; None: no limit
+    steps: int | None = None  # steps per epoch; 0: no training; None: one pass over the pairs
     patch: float = 1.0  # side of the square that a step renders, as a fraction of the frame's side
     noise_lr: float | None = None  # phase 2: Adam's learning rate for a clip's moving noise maps; None freezes them
     growth: float = 0.0  # above 32 frames, ``steps`` is multiplied by (frames / 32) ** growth
     warm_up: float = WARM_UP_FRACTION  # fraction of the steps over which the learning rate rises; the paper has none
     divide_steps: bool = False  # several devices divide ``steps`` among them; otherwise each takes them all
+    repeat_pairs: bool = False  # an epoch repeats the pairs until it has ``steps``; otherwise these are an upper limit
 
     @property
     def is_divided(self) -> bool:
         """Whether several devices each take only a part of ``steps``."""
         return self.divide_steps and bool(self.steps)
 
-    def with_rates_times(self, factor: float) -> "PhaseSettings":
-        """Return these settings with all learning rates multiplied."""
-        kernel_lr = self.kernel_lr and factor * self.kernel_lr
-        noise_lr = self.noise_lr and factor * self.noise_lr
-        return replace(self, lr=factor * self.lr, kernel_lr=kernel_lr, noise_lr=noise_lr)
+    @property
+    def rates(self) -> dict[str, float]:
+        """The learning rates that are set, by name."""
+        return {name: getattr(self, name) for name in RATES if getattr(self, name) is not None}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -119,9 +127,12 @@ class Recipe:
     # it close to a solved target ("solved") or make it change little ("calm"). "calm" acts like "solved" if no motion
     # step is possible. Both act like "zero" with the mapper "levels", and "solved" also does without a target.
     mapper_init: MapperInit
+    calm_lr_factor: float = 0.1  # of phase 1's learning rate at the calm codes; with more, its steps add flicker
     # What gives the residuals: the paper's MLP on the codes, an MLP on their principal components, or a table.
     mapper: Literal["levels", "motion", "frames"] = "levels"
     thumbnails: bool = False  # train phase 1 on the generator's low-resolution proxy, if it has one
+    # Devices that divide a phase's steps multiply its learning rates and weight decay by their number to this power.
+    device_lr_power: float = 0.5
     phase1: PhaseSettings
     phase2: PhaseSettings
     # further terms by name; None removes one
@@ -134,12 +145,14 @@ class Recipe:
         for name in self.losses:
             if name in OWN_TERMS or not str(name).isidentifier():
                 raise ConfigError("config", f"a loss can't be called {name!r}", "choose another name, such as mine")
+        check_number("calm_lr_factor", self.calm_lr_factor, 0, above=True)
         check_number("pairs_per_step", self.pairs_per_step, 1)
         check_number("regularise_every", self.regularise_every, 1)
         check_number("first_layer", self.first_layer, 0)
         check_number("last_layer", self.last_layer, self.first_layer)
         for name, phase in (("phase1", self.phase1), ("phase2", self.phase2)):
             check_number(f"{name}.lr", phase.lr, 0, above=True)
+            check_number(f"{name}.kernel_lr", phase.kernel_lr, 0)
             check_number(f"{name}.epochs", phase.epochs, 0)
             check_number(f"{name}.steps", phase.steps, 0)
             check_number(f"{name}.noise_lr", phase.noise_lr, 0)
@@ -165,19 +178,6 @@ class Recipe:
         others = asdict(other)
         return {name: value for name, value in asdict(self).items() if value != others[name]}
 
-    def on_devices(self, count: int) -> "Recipe":
-        """Return the recipe that each of ``count`` devices trains with.
-
-        A phase whose steps are divided takes fewer steps on larger batches. Its learning rates and its weight decay
-        therefore grow with the square root of ``count``. Source: Malladi et al. 2022, "On the SDEs and Scaling Rules
-        for Adaptive Gradient Algorithms".
-        """
-        first = count**0.5 if self.phase1.is_divided else 1
-        second = count**0.5 if self.phase2.is_divided else 1
-        phase1 = self.phase1.with_rates_times(first)
-        phase2 = self.phase2.with_rates_times(second)
-        return replace(self, phase1=phase1, phase2=phase2, weight_decay=second * self.weight_decay)
-
 
 RECIPE: tuple[str, ...] = tuple(settings_of(Recipe))  # the names of a recipe's settings
 
@@ -192,10 +192,3 @@ def build_recipe(values: dict[str, Any]) -> Recipe:
             check_number(name, count, 0)
             values = values | {name: count > 0}
     return build_dataclass(Recipe, {name: values[name] for name in RECIPE if name in values}, "")
-
-
-def warn_of_unsolved_target(typed_names: Sequence[str]) -> None:
-    """Warn of the settings of a solved target on the command line of a run with calm codes, which solves none."""
-    for name in typed_names:
-        if name in ("target_solver", "target_anchor", "target_data"):
-            log.warning("%s has no effect: calm codes need no solved target; set mapper_init=solved", name)

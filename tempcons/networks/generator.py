@@ -209,6 +209,10 @@ class FaceGenerator(ImageGenerator):
     def motion_rows(self) -> int:
         return MOTION_ROWS
 
+    @property
+    def has_moving_noises(self) -> bool:
+        return any(len(maps) > 1 for maps in self.const_noises())
+
     def unfreeze_moving_noises(self) -> list[nn.Parameter]:
         """Make the noise maps trainable that have motion components, and return them."""
         moving = {f"noise_{index}": maps for index, maps in enumerate(self.const_noises()) if len(maps) > 1}

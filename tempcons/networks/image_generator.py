@@ -104,6 +104,11 @@ class ImageGenerator(nn.Module, ABC):
             self.frozen = frozenset(name for name in frozen if frozen[name])
         return self.requires_grad_(False).eval()
 
+    @property
+    def has_moving_noises(self) -> bool:
+        """Whether some noise maps change from frame to frame."""
+        return False
+
     def unfreeze_moving_noises(self) -> list[nn.Parameter]:
         """Let the noise maps that change from frame to frame have gradients, and return them. Most have none."""
         return []

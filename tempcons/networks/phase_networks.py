@@ -25,6 +25,11 @@ class PhaseNetworks:
     thumbnail_head: ThumbnailHead | None = None  # head of the low-resolution proxy, if the generator has one
     device: torch.device  # the device to compute on
 
+    def has_proxy(self, generator: ImageGenerator) -> bool:
+        """Return whether phase 1 can train on a generator's low-resolution proxy, which the flow must not exceed."""
+        has_head = self.thumbnail_head is not None and isinstance(generator, MobileStyleGAN)
+        return has_head and self.flow_size <= Thumbnails.size
+
     def thumbnails(self, generator: ImageGenerator) -> Thumbnails | None:
         """Return the low-resolution proxy of a generator, including its learned noise, or None if it has none."""
         if self.thumbnail_head is None or not isinstance(generator, MobileStyleGAN):

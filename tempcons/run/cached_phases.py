@@ -18,20 +18,15 @@ from tempcons.consistency.driver import Phases, TrainPhase
 from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.monitoring.curves import replay_curve
 from tempcons.consistency.monitoring.measuring import Measurements
-from tempcons.consistency.settings import Recipe
+from tempcons.consistency.settings import ONLY_PHASE1, ONLY_PHASE2, Recipe
+from tempcons.consistency.training import describe_training
 from tempcons.networks.context import Context
 from tempcons.networks.weights.assets import load_state, save_state
 from tempcons.networks.weights.stored import save_codes, save_generator, saved_codes, saved_generator
 from tempcons.run.metrics.crops import cached_measurements
 
-# Settings that only one phase reads. The other's cache key omits them, so a sweep over lambda_r runs phase 1 once.
-ONLY_PHASE1 = ("alpha", "lambda_rf", "mapper", "mapper_init", "thumbnails", "target_pixels", "fixed_anchor", "phase1")
-ONLY_PHASE2 = (
-    *("lambda_r", "r_factor", "lambda_m", "outside_power", "regularise_every", "weight_decay", "max_r_weight"),
-    *("first_layer", "last_layer", "frozen_share", "phase2"),
-)
-# Settings that neither reads: a label, and what a run does before and after them.
-NOT_IN_KEY = ("recipe", "typical_anchor", "residual_motion")
+# Settings that no phase reads: a label, what a run does before and after them, and factors that a plan has applied.
+NOT_IN_KEY = ("recipe", "typical_anchor", "residual_motion", "calm_lr_factor", "device_lr_power")
 
 
 @dataclass(kw_only=True)
@@ -57,25 +52,26 @@ class CachedPhases(Phases):
 
     def key(self, phase: str) -> dict[str, Any]:
         """Return everything that the result of "phase1" or "phase2" depends on, apart from the codes of phase 1."""
-        unused = {"phase1": ONLY_PHASE2, "phase2": ONLY_PHASE1}[phase]
-        settings = asdict(replace(self.recipe, losses={}))
+        plan = self.plan(phase)
+        unused = ONLY_PHASE2 if phase == "phase1" else ONLY_PHASE1  # so a sweep over lambda_r runs phase 1 once
+        settings = asdict(replace(plan.recipe, losses={}))
         return {
             "video": _video_key(self.video),
             # With calm codes, phase 2's target follows from its codes.
             "target": self.start.phase1_target if phase == "phase1" else self.start.solved_target,
             "recipe": {name: value for name, value in settings.items() if name not in (*unused, *NOT_IN_KEY)},
-            "losses": component_key(losses_of_phase(self.recipe, phase)),
+            "losses": component_key(losses_of_phase(plan.recipe, phase)),
             "curve": {"validation": self.metrics_every, "gradients": self.log_gradients},  # cached with the result
             # Other validation pairs change a result only through a callback, so phase=full can reuse phase=both.
             "validated": self.measured if self.trainer.callbacks else None,
-            "trainer": self.training(phase).trainer.cache_key(),
+            "trainer": plan.trainer.cache_key(),
             "seed": self.seed,
             **self.context.family.cache_key("generator", "perceptual", "flow", "measuring_flow"),
         }
 
     @cached_property
     def start(self) -> Start:
-        return CachedStart(self.video, self.recipe, self.networks, self.context)
+        return CachedStart(self.video, self.used_recipe, self.networks, self.context)
 
     def moved(self, frames: Frames, path: Path | None = None) -> tuple[Frames, Tensor]:
         def make(folder: Path) -> None:
@@ -105,7 +101,7 @@ class CachedPhases(Phases):
                 save_generator(folder / "generator.safetensors", result.generator, generator)
             return {"guard": outcome}
 
-        with logged_stage(f"phase {phase[-1]}", lambda: self.training(phase).describe_length(folder)):
+        with logged_stage(f"phase {phase[-1]}", lambda: describe_training(self.plan(phase), folder)):
             depends = {"codes": codes, **self.key(phase)}
             if self.monitor.validates:  # this is a stage of its own, which a run lists also if the phase is cached
                 _ = self.measurements.direct

@@ -15,13 +15,14 @@ from tempcons.base.settings.per_person import settings_per_person
 from tempcons.base.settings.recipes import choose_domain, plain_values, resolve_recipes
 from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import build_dataclass, settings_of
-from tempcons.compositing.settings import StitchConfig
-from tempcons.consistency.settings import RECIPE, Recipe, build_recipe, warn_of_unsolved_target
+from tempcons.compositing.settings import LayerKind, StitchConfig
+from tempcons.consistency.plan import PhaseInput, possible_recipe
+from tempcons.consistency.settings import PHASE_NAMES, RECIPE, Recipe, build_recipe
 from tempcons.consistency.setup.method_settings import MethodSettings, build_method_settings
 from tempcons.editing.config import EditConfig
 from tempcons.editing.editors import AdaptedGenerator
 from tempcons.editing.inversion.interface import Inversion
-from tempcons.editing.inversion.methods import PTI, PivotedInversion
+from tempcons.editing.inversion.methods import PTI, PivotedInversion, may_fit_noise
 from tempcons.editing.parse import parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.faces.lids import WEIGHTS as EYE_LANDMARKS
@@ -32,11 +33,13 @@ from tempcons.networks.training.settings import computes_on_gpu
 from tempcons.networks.weights.settings import FACE_RECOGNITION, FamilyConfig
 from tempcons.run.baselines.interface import Baseline
 from tempcons.run.bundled_targets import BUNDLED
+from tempcons.run.planning.layer_kinds import ON_MESH, layer_kind
 from tempcons.run.planning.unused_settings import warn_of_edit_with_people
 from tempcons.video.clip import ClipConfig
 from tempcons.video.output import RenderConfig
 
-DERIVED = ("composed", "others", "mesh_recipe", "may_run_own_code")  # fields of Config that are no settings
+# The fields of Config that are no settings.
+DERIVED = ("composed", "others", "mesh_recipe", "may_run_own_code", "typed")
 
 
 @dataclass(frozen=True)
@@ -95,6 +98,7 @@ class Config(MethodSettings):
     dry_run: bool
     others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
     may_run_own_code: bool = False  # the settings name a class that isn't bundled, or come from a user's folder
+    typed: tuple[str, ...] = dataclasses.field(default=(), compare=False)  # the settings that the command line names
 
     def __post_init__(self) -> None:
         super().__post_init__()
@@ -138,6 +142,30 @@ class Config(MethodSettings):
         has_layers = self.composites and self.stitch.detail and self.edit.domain == "in"
         return [part for part in self.edit.parts if not has_layers or self.is_compared or not part.prompt_retouches]
 
+    @property
+    def layer_kinds(self) -> list[LayerKind]:
+        """The kinds of the layers that go through the phases. The run measures the first one."""
+        if self.renders_every_frame:
+            return ["replacement"] if self.generated_parts else []
+        kinds = {layer_kind(part, self.stitch) for part in self.generated_parts}
+        return [kind for kind in ("replacement", *ON_MESH) if kind in kinds]
+
+    def recipe_of(self, kind: LayerKind) -> Recipe:
+        """Return the recipe of a layer's phases."""
+        return self.mesh_recipe if kind in ON_MESH and not self.renders_every_frame else self.recipe
+
+    @property
+    def measured_recipe(self) -> Recipe:
+        """The recipe of the layer that the run measures, with the start and the motion step that are possible."""
+        recipe = self.recipe_of(self.layer_kinds[0]) if self.layer_kinds else self.recipe
+        return possible_recipe(recipe, self.renders_every_frame)
+
+    @property
+    def phase_input(self) -> PhaseInput:
+        """What is known of the phases' input before the clip is read."""
+        has_noises = may_fit_noise(self.inversion)
+        return PhaseInput(domain=self.domain, can_follow_source=self.renders_every_frame, has_moving_noises=has_noises)
+
     def official_weights(self) -> list[str]:
         """Return the names of all downloads that the run needs."""
         names = self.family.official_weights(self.inversion.encoder)
@@ -170,10 +198,9 @@ def parse(config: DictConfig, origin: Origin) -> Config:
     with explain_settings():
         first, *others = (_parse(raw, values, origin) for values in settings_per_person(composed))
     warn_of_edit_with_people(composed)
-    if first.renders_every_frame and first.recipe.mapper_init == "calm":
-        warn_of_unsolved_target(origin.typed_names)
     has_own_code = bool(origin.folders) or any(part.target not in BUNDLED for part in components_in(composed))
-    return dataclasses.replace(first, others=tuple(others), may_run_own_code=has_own_code)
+    typed = tuple(origin.typed_settings)
+    return dataclasses.replace(first, others=tuple(others), may_run_own_code=has_own_code, typed=typed)
 
 
 def _parse(raw: dict[str, Any], composed: dict[str, Any], origin: Origin) -> Config:
@@ -200,7 +227,16 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], origin: Origin) -> Con
         from tempcons.run.baselines.methods import parse_baselines  # loads PyTorch
 
         values["baselines"] = parse_baselines(values["baselines"], family.name, edit.name, catalogue)
-    return build_dataclass(Config, values, "")
+    config = build_dataclass(Config, values, "")
+    return dataclasses.replace(config, composed=config.composed | _replaced_values(config))
+
+
+def _replaced_values(config: Config) -> dict[str, Any]:
+    """Return the recipe's values that differ for the measured layer, so that the logs show those that are used."""
+    replaced = config.measured_recipe.differences_from(config.recipe)
+    for phase in replaced.keys() & PHASE_NAMES:
+        replaced[phase] = {name: replaced[phase].get(name, value) for name, value in config.composed[phase].items()}
+    return replaced
 
 
 def with_pivots(

@@ -8,7 +8,7 @@ import logging
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -81,6 +81,7 @@ class PhaseResults(NamedTuple):
     measurements: Measurements | None = None  # the phases' measurements, which hold the source's flow
     before: Rendering | None = None  # the frames without the edit, with the motion of ``last``; None: as they were
     recipe: Recipe | None = None  # as the phases have used it
+    plan: dict[str, Any] | None = None  # what each phase has trained with, as plain values
 
     @property
     def last(self) -> Rendering:

@@ -13,7 +13,7 @@ from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.networks.context import Context
 from tempcons.run.config import Config
 from tempcons.run.person import Person, PhaseResults, invert_person
-from tempcons.run.planning.plan import PlannedLayer, choose_recipe
+from tempcons.run.planning.plan import PlannedLayer
 from tempcons.run.stages.delivery import deliver, print_summary, save_report
 from tempcons.run.stages.dry_run import without_downloads
 from tempcons.run.stages.each_person import PersonResult, apply_edit, configs_per_person
@@ -70,7 +70,7 @@ def edit_consistently(config: Config, person: Person, layer: PlannedLayer | None
     if layer is not None:
         edit = layer.edit
         indices = reference_indices(person, layer.spec, config)
-        recipe = choose_recipe(layer.spec, not config.renders_every_frame, config.recipe, config.mesh_recipe)
+        recipe = config.recipe_of(layer.spec.kind)
         note = f"{edit.name}, as {layer.spec.kind} layer from {len(indices)} reference frames"
     replaces_face = layer is not None and layer.spec.kind == "replacement"
     with logged_stage("direct edit", note):

@@ -7,6 +7,7 @@ import sys
 from pathlib import Path
 
 import pytest
+import yaml
 from command_line import ROOT, train
 from sweep_app import write_results
 
@@ -68,6 +69,13 @@ def test_a_flag_works(run, command):
     ended = run(command)
     assert ended.code == 0, ended.err
     assert COMMANDS[command] in ended.out, ended.err
+
+
+def test_the_printed_settings_are_those_of_the_default_edits_layer(run):
+    shown = yaml.safe_load(run("--cfg job trainer=cpu").out)
+    assert (shown["phase1"]["steps"], shown["phase2"]["steps"], shown["phase2"]["patch"]) == (12, 14, 0.625)
+    assert (shown["mapper_init"], shown["residual_motion"]) == ("zero", False)
+    assert ", lr 0.6, patch 0.5, start calm\n" in run("--cfg job trainer=cpu edit=nada_sketch").out
 
 
 def test_a_pickled_job_is_run_again(run):

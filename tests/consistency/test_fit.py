@@ -21,6 +21,7 @@ from tempcons.consistency.monitoring.mask_images import load_masks
 from tempcons.consistency.settings import PhaseSettings, build_recipe
 from tempcons.errors import ConfigError
 from tempcons.networks.training.callbacks import load_epochs
+from tempcons.networks.training.fit import fit
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.run.cached_phases import CachedPhases
 
@@ -82,16 +83,22 @@ def test_interrupted_phase_resumes_to_the_same_result(tmp_path, finished, monkey
 
 
 @pytest.mark.parametrize(
-    ("phase", "epochs", "step", "workers"),
-    [("phase2", 1, 4, 0), ("phase2", 1, 6, 0), ("phase2", 2, 12, 1), ("phase1", 3, 14, 1)],
+    ("phase", "epochs", "length", "step", "workers"),
+    [
+        ("phase2", 1, 12, 4, 0),
+        ("phase2", 1, 12, 6, 0),
+        ("phase2", 2, 12, 12, 1),
+        ("phase1", 3, 12, 14, 1),
+        ("phase1", 1, 17, 14, 0),
+    ],
 )
 @pytest.mark.slow
 def test_a_phase_resumes_within_an_epoch_to_the_same_result(
-    tmp_path, finished, monkeypatch, phase, epochs, step, workers
+    tmp_path, finished, monkeypatch, phase, epochs, length, step, workers
 ):
-    """An epoch has 12 steps."""
+    """The video has 12 pairs."""
     monkeypatch.setattr("tempcons.networks.training.callbacks.SAVE_EVERY_S", 0)
-    changes = {"pairs": "both", phase: PhaseSettings(1e-3, epochs, "cosine", kernel_lr=1e-2)}
+    changes = {"pairs": "both", phase: PhaseSettings(1e-3, epochs, "cosine", 1e-2, length, repeat_pairs=True)}
     unbroken = run_phase(phase, finished, **changes)
     steps = []
 
@@ -276,3 +283,21 @@ def test_an_own_trainer_gives_the_callback_and_saves_the_recipe_as_plain_values(
     assert module.hparams.lambda_r == 7
     checkpoint = torch.load(trainer.checkpoint_callback.best_model_path, weights_only=True)
     assert build_recipe(checkpoint["hyper_parameters"]) == phases.recipe
+
+
+def test_the_progress_line_counts_towards_the_last_step(tmp_path, monkeypatch, caplog):
+    class Line(pl.LightningModule):
+        def __init__(self):
+            super().__init__()
+            self.weight = torch.nn.Parameter(torch.ones(()))
+
+        def training_step(self, batch, index):
+            return self.weight.square()
+
+        def configure_optimizers(self):
+            return torch.optim.SGD(self.parameters(), 0.1)
+
+    monkeypatch.setattr("tempcons.networks.training.callbacks.LOG_EVERY_S", 0)
+    caplog.set_level(logging.INFO)
+    fit(Line(), torch.utils.data.DataLoader(range(5)), tmp_path, CPU, "line", steps=12)
+    assert [message for message in caplog.messages if ": step " in message][-1] == "line: step 12 of 12"

@@ -92,25 +92,8 @@ def test_opencvs_flow_is_measured_in_threads_next_to_a_gpu(monkeypatch):
 def phases_on(devices: int, *settings: str) -> Phases:
     recipe = compose("edit=nada_sketch", *settings).recipe
     trainer = replace(CPU, devices=devices)
-    return Phases(video=tiny_edited("out"), recipe=recipe, networks=small_family(), trainer=trainer)
-
-
-@pytest.mark.parametrize(
-    ("devices", "settings", "steps"),
-    [(1, [], 80), (2, [], 40), (3, [], 27), (2, ["budget.out.phase2.steps=10"], 5), (2, ["phase2.steps=10"], 10)],
-)
-def test_devices_divide_a_budgets_steps_but_not_those_that_a_user_sets(devices, settings, steps):
-    phases = phases_on(devices, *settings)
-    assert phases.training("phase2").epoch_steps == steps
-
-
-def test_only_divided_steps_get_larger_learning_rates():
-    alone = phases_on(1, "phase1.steps=5").generator_phase().recipe
-    shared = phases_on(4, "phase1.steps=5").generator_phase().recipe
-    assert alone == compose("edit=nada_sketch", "phase1.steps=5").recipe
-    assert shared.phase1 == alone.phase1
-    assert (shared.phase2.lr, shared.phase2.kernel_lr, shared.phase2.noise_lr) == pytest.approx((2e-3, 0.024, 0.03))
-    assert shared.weight_decay == 2 * alone.weight_decay
+    networks = replace(small_family(), flow_size=4 * SIZE)  # large enough for patches
+    return Phases(video=tiny_edited("out"), recipe=recipe, networks=networks, trainer=trainer)
 
 
 def test_each_device_samples_its_own_codes_and_patches():
@@ -118,7 +101,7 @@ def test_each_device_samples_its_own_codes_and_patches():
     phases = phases_on(2, "lambda_target=0")
     module = phases.generator_phase()
     [batch, *_] = phases.pairs(validates=False).train_dataloader()
-    module.flow_masks.size, sample = 4 * SIZE, module.sample_codes  # large enough for patches
+    sample = module.sample_codes
     module.sample_codes = lambda *arguments: sampled.append(sample(*arguments)) or sampled[-1]
     for step, rank in ((0, 0), (0, 1), (1, 0), (1, 1)):
         module.trainer = SimpleNamespace(world_size=2, global_rank=rank, global_step=step, current_epoch=0)

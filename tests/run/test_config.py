@@ -9,10 +9,8 @@ from composed import parsed
 from tiny import ROOT
 
 from tempcons.api import compose
-from tempcons.compositing.settings import LayerSpec
 from tempcons.consistency.settings import PHASES, PhaseSettings
 from tempcons.editing.inversion.methods import PTI, Encoder
-from tempcons.run.planning.plan import choose_recipe
 
 pytestmark = pytest.mark.settings
 
@@ -104,11 +102,9 @@ def test_trainers_for_smaller_gpus_use_checkpointing():
 
 
 def test_only_reference_frames_of_layers_on_the_mesh_get_the_shorter_phases():
-    config = parsed()
+    configs = {True: parsed(), False: parsed("every_frame=true")}
     steps = {
-        (kind, on_references): choose_recipe(
-            LayerSpec(kind), on_references, config.recipe, config.mesh_recipe
-        ).phase2.steps
+        (kind, on_references): configs[on_references].recipe_of(kind).phase2.steps
         for kind in ("surface", "accessory", "replacement")
         for on_references in (True, False)
     }
@@ -145,7 +141,7 @@ def test_the_domain_selects_the_inversion_of_the_official_networks():
 
 def test_composed_settings_are_resolved_for_the_edit():
     glasses, sketch = (parsed(f"edit={e}", "compare=paper").composed for e in ("eyeglasses", "nada_sketch"))
-    assert (glasses["alpha"], glasses["phase2"]["steps"], glasses["compare"]["phase1"]["lr"]) == (0.12, 24, 0.05)
+    assert (glasses["alpha"], glasses["phase2"]["steps"], glasses["compare"]["phase1"]["lr"]) == (0.12, 14, 0.05)
     assert (sketch["alpha"], sketch["phase2"]["steps"], sketch["compare"]["phase1"]["lr"]) == (0.12, 80, 0.005)
 
 

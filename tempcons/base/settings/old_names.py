@@ -104,6 +104,8 @@ FORMER_KEYS = {
 TABLES = {"alpha", "lambda_r", "target_anchor", "target_data", *_within("phase1 phase2", "epochs lr patch steps")}
 # Saved runs have these values from before they included the family's calibration, so a repeat takes today's.
 NOT_RESTORED = ("domain.paper.phase2.lr",)
+# Saved runs have these from before the rates followed phase2.lr. Restored, they would keep a new phase2.lr from acting.
+FORMER_DEFAULTS = ('"${domain.tempcons.phase2.kernel_lr}"', '"${domain.tempcons.phase2.noise_lr}"')
 # Keys that the metrics of tempcons steady keep, beside their current names.
 STEADY_METRICS = {"e_warp": "e_guided_1", "e_long": "e_guided_8"}
 # Arguments of python -m tempcons.sweep.

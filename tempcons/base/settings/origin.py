@@ -46,6 +46,13 @@ class Origin:
         return [override.key_or_group for override in parse_overrides(self.overrides)]
 
     @cached_property
+    def typed_settings(self) -> list[str]:
+        """Like :attr:`typed_names`, with a dotted name for each entry of a dictionary, and without removals."""
+        overrides = (override for override in parse_overrides(self.overrides) if not override.is_delete())
+        names = (name for override in overrides for name in _leaves(override.key_or_group, override.value()))
+        return list(dict.fromkeys(names))
+
+    @cached_property
     def sources(self) -> list[tuple[str, Values]]:
         """Each file, as in "budget/auto", with the unresolved values that it sets. The command line comes last."""
         if self.primary is None:
@@ -94,3 +101,9 @@ def section_of(values: Any, where: str) -> Values:
 
 def _nested(where: str, value: Any) -> Values:
     return reduce(lambda inner, name: {name: inner}, filter(None, where.split(".")[::-1]), value)
+
+
+def _leaves(name: str, value: Any) -> list[str]:
+    if not isinstance(value, dict) or not value or TARGET in value:
+        return [name]
+    return [leaf for key, inner in value.items() for leaf in _leaves(f"{name}.{key}", inner)]

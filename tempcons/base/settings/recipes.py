@@ -8,12 +8,25 @@ from omegaconf.errors import OmegaConfBaseException
 
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.migration import without_tables
-from tempcons.base.settings.origin import Origin, merged
+from tempcons.base.settings.origin import Origin, merged, section_of
 from tempcons.errors import ConfigError
 
 PHASE_SECTIONS = ("phase1", "phase2")
 # Settings by which the budget adapts a phase's steps, each with the value that leaves the steps as they are.
 ADAPTING_STEPS = {"growth": 0.0, "divide_steps": False}
+
+
+def in_proportion(value: Any, setting: Any, reference: float) -> Any:
+    """Resolve ``${in_proportion:VALUE,SETTING,REFERENCE}``: VALUE holds if SETTING is REFERENCE, and follows it.
+
+    A VALUE of null stays null. A SETTING that is no positive number is left to the check of that setting.
+    """
+    if not all(isinstance(number, int | float) for number in (value, setting)) or not setting > 0:
+        return value
+    return float(f"{value * setting / reference:.12g}")
+
+
+OmegaConf.register_new_resolver("in_proportion", in_proportion, replace=True)
 
 
 def plain_values(config: DictConfig, throw_on_missing: bool = True) -> dict[str, Any]:
@@ -55,13 +68,16 @@ def resolve_recipes(
         chosen["compare"] = without_tables(raw["compare"], selectors, PHASE_SECTIONS)
     chosen["domain"] = domain
     values = plain_values(OmegaConf.create(raw | chosen), throw_on_missing=False)
-    if fixed := [name for name in PHASE_SECTIONS if _has_own_steps(chosen.get(name))]:
-        plain_budget = raw["budget"] | ADAPTING_STEPS
-        unadapted = OmegaConf.create(raw | chosen | {"budget": plain_budget})
-        values |= {name: plain_values(unadapted[name], throw_on_missing=False) for name in fixed}
+    phases = [f"{recipe}{phase}" for recipe in ("", "compare.") for phase in PHASE_SECTIONS]
+    if fixed := [name for name in phases if _has_own_steps(section_of(chosen, name))]:
+        unadapted = OmegaConf.create(raw | chosen | {"budget": raw["budget"] | ADAPTING_STEPS})
+        for name in fixed:
+            section = section_of(values, name)
+            section |= plain_values(OmegaConf.select(unadapted, name), throw_on_missing=False)
+            section.setdefault("repeat_pairs", True)  # only the budget's steps are an upper limit
     return {name: values[name] for name in chosen}
 
 
-def _has_own_steps(section: Any) -> bool:
+def _has_own_steps(section: dict[str, Any]) -> bool:
     """Whether a phase's unresolved steps are a number. That is the user's, so the budget must not adapt it."""
-    return isinstance(section, dict) and isinstance(section.get("steps"), int)
+    return isinstance(section.get("steps"), int)

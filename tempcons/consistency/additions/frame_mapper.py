@@ -3,13 +3,11 @@
 Such codes flicker independently at each position, so the correction of one frame says nothing about another frame's.
 """
 
-from collections.abc import Callable
-from typing import Any
-
 import torch
 from torch import Tensor, nn
 
 from tempcons.consistency.additions.step_size import CodeUnit
+from tempcons.networks.training.descent import Descent
 
 STEP_SIZE = 0.02  # how far a step moves a code at a learning rate of 1, relative to the spread of the clip's codes
 
@@ -39,18 +37,12 @@ class FrameMapper(nn.Module):
 
     def optimiser(self, lr: float) -> torch.optim.Optimizer:
         """Return gradient descent with a fixed step length. Adam's momentum would also move frames outside a batch."""
-        return NormalisedDescent(self.parameters(), {"lr": lr * STEP_SIZE * self.spread})
+        return NormalisedDescent(self.parameters(), lr, unit=STEP_SIZE * self.spread)
 
 
-class NormalisedDescent(torch.optim.Optimizer):
-    """Moves each residual of a table (T, L, D) against its gradient, if it has one. The step's RMS is ``lr``."""
+class NormalisedDescent(Descent):
+    """Moves each residual of a table (T, L, D) against its gradient, if it has one. The step's RMS is ``lr`` units."""
 
-    @torch.no_grad()
-    def step(self, closure: Callable[[], Any] | None = None) -> Any:  # type: ignore[override]
-        """Take a step, and return the result of ``closure``."""
-        result = None if closure is None else torch.enable_grad()(closure)()
-        for group in self.param_groups:
-            for table in group["params"]:
-                length = table.grad.square().mean((1, 2), keepdim=True).sqrt()
-                table.sub_(table.grad / length.clamp_min(1e-20), alpha=group["lr"])
-        return result
+    def direction(self, gradient: Tensor) -> Tensor:
+        length = gradient.square().mean((1, 2), keepdim=True).sqrt()
+        return gradient / length.clamp_min(1e-20)

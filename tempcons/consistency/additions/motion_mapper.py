@@ -14,6 +14,8 @@ from torch import Tensor, nn
 
 from tempcons.base.frames import evenly_spaced
 from tempcons.consistency.additions.step_size import CodeUnit
+from tempcons.consistency.settings import MOTION_WARM_UP_STEPS
+from tempcons.networks.training.descent import Descent
 from tempcons.networks.training.preconditioner import Preconditioner
 from tempcons.networks.training.typical_codes import WhitenedLatentSpace
 
@@ -43,7 +45,7 @@ class MotionMapper(nn.Module):
         unit: bounds the residuals (:mod:`.step_size`); None leaves them unbounded.
     """
 
-    warm_up_steps = 8  # until the preconditioner has seen enough gradients
+    warm_up_steps = MOTION_WARM_UP_STEPS
 
     def __init__(
         self,
@@ -83,9 +85,9 @@ class MotionMapper(nn.Module):
             return residual if self.unit is None else self.unit.bounded(residual)
 
     def optimiser(self, lr: float) -> torch.optim.Optimizer:
-        """Return plain SGD, because Adam would undo the preconditioning."""
+        """Return plain gradient descent, because Adam would undo the preconditioning."""
         # The preconditioned gradient of n values has length 1 / sqrt(n). This factor makes a step independent of n.
-        return torch.optim.SGD(self.parameters(), lr * STEP_SIZE * math.sqrt(STEP_VALUES * self.output[0].numel()) / 2)
+        return Descent(self.parameters(), lr, unit=STEP_SIZE * math.sqrt(STEP_VALUES * self.output[0].numel()) / 2)
 
 
 class FittedLayers(nn.Module):

@@ -4,9 +4,13 @@ The generator is convolutional, so the cost of a step follows the patch's area, 
 elsewhere.
 """
 
-from dataclasses import dataclass
+from __future__ import annotations
 
-from torch import Tensor
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:  # a plan is printed without loading PyTorch
+    from torch import Tensor
 
 CELLS = 16  # patches lie on a grid with this many cells on a side, so that they have whole pixels at each resolution
 MIN_FLOW_PX = 64  # a smaller patch leaves too little context for the flow and for LPIPS
@@ -22,6 +26,12 @@ def is_centre_step(step: int) -> bool:
     return step % CENTRE_EVERY == CENTRE_EVERY - 1
 
 
+def patch_side(fraction: float, flow_size: int | None) -> int:
+    """Return a patch's side in cells: a fraction of the frame, but at least MIN_FLOW_PX at the flow's size."""
+    smallest = MIN_FLOW_PX / flow_size if flow_size else 0
+    return min(CELLS, max(1, round(max(fraction, smallest) * CELLS)))
+
+
 @dataclass(frozen=True)
 class TrainingPatch:
     """A square of a frame, in cells. The default is the entire frame."""
@@ -31,9 +41,9 @@ class TrainingPatch:
     side: int = CELLS
 
     @classmethod
-    def at_step(cls, step: int, fraction: float, flow_size: int, epoch: int = 0) -> "TrainingPatch":
-        """Return the patch of an epoch's step: a fraction of the side, but at least MIN_FLOW_PX at the flow's size."""
-        side = min(CELLS, round(max(fraction, MIN_FLOW_PX / flow_size) * CELLS))
+    def at_step(cls, step: int, fraction: float, flow_size: int, epoch: int = 0) -> TrainingPatch:
+        """Return the patch of an epoch's step, whose side is the :func:`patch_side` of a fraction."""
+        side = patch_side(fraction, flow_size)
         corner = CORNERS[(epoch + step - step // CENTRE_EVERY) % len(CORNERS)]
         row, column = CENTRE if is_centre_step(step) else corner
         top = round(row * (CELLS - side))

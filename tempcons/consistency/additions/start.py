@@ -15,29 +15,19 @@ from tempcons.consistency.settings import MapperInit, Recipe
 from tempcons.networks.phase_networks import PhaseNetworks
 from tempcons.networks.render import render_frames
 
-# The factor of phase 1's learning rate if it starts at the calm codes. With more, its steps add flicker to them.
-CALM_RATE = 0.1
-
 
 @dataclass
 class Start:
     """The initial residuals and the targets that a recipe gives a video. The paper's recipe has neither."""
 
     video: EditedVideo
-    recipe: Recipe
+    recipe: Recipe  # its ``mapper_init`` must be possible; see :func:`~tempcons.consistency.plan.possible_recipe`
     networks: PhaseNetworks
 
     @property
     def kind(self) -> MapperInit:
-        """The recipe's ``mapper_init``, or what takes its place if it isn't possible."""
-        wanted = self.recipe.mapper_init
-        if wanted in ("zero", "random"):
-            return wanted
-        if self.recipe.mapper == "levels":
-            return "zero"
-        if wanted == "calm" and self.video.can_follow_source:  # calm codes lack motion, which must be restored
-            return "calm"
-        return "solved" if self.recipe.lambda_target else "zero"
+        """Where phase 1 starts."""
+        return self.recipe.mapper_init
 
     @property
     def is_target(self) -> bool:

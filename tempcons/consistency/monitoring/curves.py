@@ -1,4 +1,4 @@
-"""The training curve of a phase: the losses of each step, and the validation metrics at a few steps."""
+"""The training curve of a phase: each step's losses and learning rates, and the validation at a few steps."""
 
 import json
 import math
@@ -84,6 +84,7 @@ class CurveRecord(pl.Callback):
         terms = pl_module.loss_terms
         pl_module.loss_terms = {}
         point = {"train/loss": loss.item()} | {f"train/loss_{name}": term.item() for name, term in terms.items()}
+        point |= learning_rates(trainer.optimizers[0], self.phase)
         if self.gradients:
             with without_preconditioning(pl_module):
                 norms = gradient_norms(terms, [weight for weight in pl_module.parameters() if weight.requires_grad])
@@ -107,6 +108,15 @@ class CurveRecord(pl.Callback):
             with (self.folder / CURVE_FILE).open("a", encoding="utf-8") as file:
                 file.write(json.dumps(point) + "\n")
             emit(CurvePoint(self.run, self.phase, point))
+
+
+def learning_rates(optimiser: torch.optim.Optimizer, phase: str) -> dict[str, float]:
+    """Return the rates of the next step, by keys such as ``lr/phase2`` and ``lr/phase2_kernel``."""
+    rates = {}
+    for group in optimiser.param_groups:
+        name = f"{phase}_{group.get('setting', 'lr')}".removesuffix("_lr")
+        rates[f"lr/{name}"] = float(group["lr"]) / group.get("scale", 1.0)
+    return rates
 
 
 def validation_point(step: float, metrics: Mapping[str, float]) -> dict[str, float]:

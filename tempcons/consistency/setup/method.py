@@ -24,7 +24,7 @@ from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import USUAL_FPS, EditedVideo, Rendering, anchor_windows
 from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, by_logged_key, logged_metrics
 from tempcons.consistency.monitoring.mask_images import PairMasks, load_masks
-from tempcons.consistency.settings import RECIPE, USED, warn_of_unsolved_target
+from tempcons.consistency.settings import PLAN, RECIPE, USED
 from tempcons.consistency.setup.checks import (
     adapt_generator,
     check_components,
@@ -34,6 +34,11 @@ from tempcons.consistency.setup.checks import (
 )
 from tempcons.consistency.setup.method_settings import MethodSettings, build_method_settings
 from tempcons.consistency.setup.plausibility import warn_of_mistakes
+from tempcons.consistency.setup.unused_settings import (
+    PlannedPhases,
+    warn_of_unread_defaults,
+    warn_of_unused_phase_settings,
+)
 from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.device import pick_device
@@ -113,9 +118,8 @@ class Method:
         """Run and measure the phases. ``wrap`` may replace them, as a run does by cached ones."""
         phase = self.phase
         video = self.phases.video
-        if phase in ("both", "full") and not video.generator.num_layers:
+        if phase != self.settings["phase"]:
             log.warning("phase 2 is skipped, as the generator has no weights")
-            phase = "latent"
         with TemporaryDirectory(prefix="tempcons-") as records:
             trainer = replace(self.phases.trainer, root_dir=str(run_log.folder))
             logged = replace(self.phases, loggers=run_log.loggers, log_id=run_log.id)
@@ -164,7 +168,8 @@ def set_up(
     origin = Origin.of_overrides(overrides)
     raw, composed = resolve_settings(config, [*RECIPE, *bundled_names()], origin, computes_on_gpu(config))
     read_source = None if source is None else lambda _: source
-    return build_method(generator, codes, raw, composed, origin, read_source, sample_codes)
+    typed = Origin.of_overrides(settings).typed_settings
+    return build_method(generator, codes, raw, composed, origin, read_source, sample_codes, typed=typed)
 
 
 def build_method(
@@ -177,12 +182,14 @@ def build_method(
     sample_codes: Sampler | None,
     frame_ids: np.ndarray | None = None,
     fps: float = USUAL_FPS,
+    typed: Sequence[str] | None = None,
 ) -> Method:
     """Like :func:`set_up`, for settings that are already composed; see :func:`resolve_settings`.
 
     Args:
         source: returns the source frames (T, 3, H, W), given the generator whose size they must have.
         frame_ids: (T,) None numbers the frames from 0.
+        typed: the settings that the user has named; None for all of the overrides.
     """
     domain = choose_domain(raw["domain"], "out" if source is None else "in", origin)
     family = build_dataclass(FamilyConfig, composed["family"], "family")
@@ -232,10 +239,22 @@ def build_method(
         metrics_every=every_epochs if is_watched else 0,
         log_gradients=convert_value(bool, composed["metrics"]["gradients"], "metrics.gradients"),
     )
-    if phases.start.kind == "calm":
-        warn_of_unsolved_target(origin.typed_names)
+    phase = "latent" if settings.phase in ("both", "full") and not adapted.num_layers else settings.phase
+    planned = PlannedPhases(
+        phase=phase,
+        recipe=settings.recipe,
+        video=phases.phase_input,
+        num_layers=adapted.num_layers,
+        has_faces=False,
+        has_part_masks=False,
+        has_anchor=anchor is not None,
+    )
+    typed = origin.typed_settings if typed is None else typed
+    warn_of_unused_phase_settings(typed, [planned], trainer)
+    warn_of_unread_defaults(typed, settings.composed, [planned])
     used = {"precision": trainer.used_precision} | phases.used_recipe.differences_from(settings.recipe)
-    return Method(phases, networks, settings.phase, settings.logger, settings.composed | {USED: used})
+    recorded = settings.composed | {USED: used, PLAN: phases.plan_record(phase)}
+    return Method(phases, networks, phase, settings.logger, recorded)
 
 
 def _check_without_source(settings: MethodSettings) -> None:

@@ -99,6 +99,15 @@ class PTI(PivotedInversion):
         return latents if draft else with_pivotal_tuning(latents, aligned.frames, self.pivotal, context)
 
 
+def may_fit_noise(inversion: Inversion) -> bool:
+    """Return whether an inversion may give the generator moving noise maps. A user's own class may."""
+    if type(inversion) is Joint and inversion.noise is not None:
+        return True
+    if type(inversion) is Joint or type(inversion) is PTI:
+        return may_fit_noise(inversion.pivot)
+    return type(inversion) not in (Encoder, Projection)
+
+
 def inversion_name(inversion: Inversion) -> str:
     """Return the option that selects a bundled method, or else the name of the method's class."""
     if type(inversion) is Encoder:

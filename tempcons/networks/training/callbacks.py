@@ -90,10 +90,14 @@ class EpochLog(pl.Callback):
     """Logs one metric and reports progress after each epoch, and raises ConfigError if training has diverged.
 
     Where there is no progress bar, a long epoch also logs its steps.
+
+    Args:
+        steps: the limit of :class:`StopAfter`; -1 for none.
     """
 
-    def __init__(self, name: str, metric: str) -> None:
+    def __init__(self, name: str, metric: str, steps: int = -1) -> None:
         self.name = name
+        self.steps = steps
         self.metric = metric
         self.logged_s = time.monotonic()
 
@@ -104,8 +108,8 @@ class EpochLog(pl.Callback):
         is_due = time.monotonic() - self.logged_s >= LOG_EVERY_S and not trainer.is_last_batch
         if is_due and trainer.is_global_zero and trainer.progress_bar_callback is None:
             self.logged_s = time.monotonic()
-            steps = (trainer.max_epochs or 1) * trainer.num_training_batches
-            log.info("%s: step %d of %d", self.name, trainer.global_step, steps)
+            steps = self.steps if self.steps >= 0 else trainer.estimated_stepping_batches
+            log.info("%s: step %d of %s", self.name, trainer.global_step, steps)
 
     def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         value = trainer.callback_metrics.get(self.metric)

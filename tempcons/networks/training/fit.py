@@ -83,7 +83,7 @@ def fit(
         runner = build_trainer(
             trainer,
             # The checkpoint is saved before ``callbacks`` run, so an error in one of them doesn't lose the epoch.
-            [StopAfter(steps), EpochLog(name, metric), SaveEpoch(checkpoint), *callbacks, *users_callbacks],
+            [StopAfter(steps), EpochLog(name, metric, steps), SaveEpoch(checkpoint), *callbacks, *users_callbacks],
             max_epochs=epochs if steps < 0 else math.ceil(steps / len(data)),  # type: ignore[arg-type]
             limit_train_batches=epoch_steps,
             limit_val_batches=None if validates else 0,

@@ -8,7 +8,7 @@ import torch
 from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch.optim.lr_scheduler import LambdaLR
 
-from tempcons.networks.training.settings import WARM_UP_FRACTION, Schedule
+from tempcons.networks.training.settings import WARM_UP_FRACTION, Schedule, warm_up_steps
 
 
 class PartialCheckpointModule(pl.LightningModule):
@@ -32,7 +32,7 @@ def lr_factor(step: int, steps: int, schedule: Schedule, rise: int = 1, warm_up:
 
     The warm-up lasts for the fraction ``warm_up`` of the steps, but for at least ``rise`` steps. 0 turns it off.
     """
-    risen = min(1.0, (step + 1) / max(rise, int(warm_up * steps))) if warm_up else 1.0
+    risen = min(1.0, (step + 1) / warm_up_steps(steps, warm_up, rise))
     return risen if schedule == "constant" else risen * 0.5 * (1 + math.cos(math.pi * min(1.0, step / steps)))
 
 

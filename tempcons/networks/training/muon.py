@@ -103,14 +103,20 @@ def parameter_groups(
 ) -> list[dict[str, Any]]:
     """Split parameters for :class:`Muon`: kernels at ``kernel_lr``, and the rest (all, if it is None) for Adam.
 
-    ``scale`` gives the factor of a parameter's learning rate.
+    ``scale`` gives the factor of a parameter's learning rate. Each group keeps it, and the name of its ``setting``.
     """
     groups: dict[tuple[bool, float], list[nn.Parameter]] = {}
     for parameter in parameters:
         groups.setdefault((kernel_lr is not None and is_kernel(parameter), scale(parameter)), []).append(parameter)
     return [
-        {"params": group, "lr": factor * (kernel_lr or 0), "momentum": MOMENTUM}
+        {
+            "params": group,
+            "lr": factor * (kernel_lr or 0),
+            "momentum": MOMENTUM,
+            "scale": factor,
+            "setting": "kernel_lr",
+        }
         if are_kernels
-        else {"params": group, "lr": factor * lr}
+        else {"params": group, "lr": factor * lr, "scale": factor, "setting": "lr"}
         for (are_kernels, factor), group in sorted(groups.items(), key=lambda item: item[0])
     ]

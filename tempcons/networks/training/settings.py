@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 ALL_DEVICES = -1  # Lightning's value of ``devices`` for all GPUs
 LIMITS = ("limit_train_batches", "limit_val_batches")
 WARM_UP_FRACTION = 0.05  # of a fit's steps
+GROWTH_FRAMES = 32  # the length of the clip for which steps are given
 Schedule = Literal["constant", "cosine"]
 Precision = Literal["32-true", "bf16-mixed"]
 
@@ -40,7 +41,12 @@ def has_usable_gpu() -> bool:
 
 def steps_for(frames: int, steps: float, growth: float = 0.25) -> int:
     """Scale ``steps``, which is given for a clip of 32 frames, by (frames / 32) ** growth."""
-    return max(1, round(steps * (frames / 32) ** growth))
+    return max(1, round(steps * (frames / GROWTH_FRAMES) ** growth))
+
+
+def warm_up_steps(steps: int, fraction: float, at_least: int = 1) -> int:
+    """Return the step at which a warm-up over a fraction of the steps ends. 1 is no warm-up, as for the fraction 0."""
+    return max(at_least, int(fraction * steps)) if fraction else 1
 
 
 def autocast(device: torch.device, precision: Precision) -> torch.autocast:
@@ -100,9 +106,11 @@ class TrainerConfig:
     @property
     def device_count(self) -> int:
         """The number of devices in effect."""
+        if self.devices != ALL_DEVICES:
+            return self.devices
         import torch
 
-        return self.devices if self.devices != ALL_DEVICES else torch.cuda.device_count() if self.uses_gpu else 1
+        return torch.cuda.device_count() if self.uses_gpu else 1
 
     @property
     def monitored(self) -> dict[str, str]:

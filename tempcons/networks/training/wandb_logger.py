@@ -157,7 +157,7 @@ def start_wandb(config: WandbConfig, folder: Path, settings: dict[str, Any], is_
         raise ConfigError(
             "logger", f"can't start a W&B run ({reason})", "set logger.wandb=offline, and upload later with wandb sync"
         ) from error
-    for section in ("train", "val", "estimate", "gradient"):
+    for section in ("train", "val", "estimate", "gradient", "lr"):
         run.define_metric(f"{section}/*", step_metric="step")
     for phase in PHASES:
         run.define_metric(f"{phase}-*", step_metric=f"{phase}-step")  # a callback may log several times in an epoch

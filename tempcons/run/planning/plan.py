@@ -7,7 +7,6 @@ from typing import Any, NamedTuple, get_args
 
 from tempcons.compositing.effect_settings.retouch import Retouch
 from tempcons.compositing.settings import LayerKind, LayerSpec, StitchConfig
-from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig
 from tempcons.editing.parse import parse_stack
 from tempcons.editing.sentences.scope import scope_of
@@ -16,6 +15,7 @@ from tempcons.faces.geometry import Geometry
 from tempcons.faces.region import Part
 from tempcons.networks.family import Family
 from tempcons.run.planning.eyes import leaves_eyes_unchanged
+from tempcons.run.planning.layer_kinds import layer_kind
 
 log = logging.getLogger(__name__)
 
@@ -64,9 +64,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
             layers += [_plan_retouch(part, retouch) for retouch in retouches]
             continue
         layers += [_plan_retouch(part, retouch) for retouch in part.retouch if part.strength > 0]
-        kind = _layer_kind(part)
-        has_region = kind == "surface" and stitch.region != "face"  # the user wants the generator's pixels there
-        spec = _layer_spec(part, "replacement" if has_region else kind)
+        spec = _layer_spec(part, layer_kind(part, stitch))
         if spec.kind == "replacement" and not spec.removes_glasses:
             scope = scope_of(part.target if part.layer == "auto" else "")
             spec = replace(
@@ -99,11 +97,6 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
     return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0: an empty layer that changes nothing
 
 
-def choose_recipe(spec: LayerSpec, on_references: bool, recipe: Recipe, mesh_recipe: Recipe) -> Recipe:
-    """Return the recipe of a layer's phases. A layer on the mesh averages its frames, so it needs fewer steps."""
-    return mesh_recipe if on_references and spec.kind in ("surface", "accessory") else recipe
-
-
 def warn_if_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:
     """Warn if an edit removes something that the person doesn't wear in any scene."""
     for part in edit.parts:
@@ -118,17 +111,6 @@ def _wears_in_any_scene(geometry: Geometry, attribute: str) -> bool:
 def _plan_retouch(part: EditConfig, retouch: Retouch) -> PlannedLayer:
     strength = min(part.strength * retouch.strength, MAX_RETOUCH_STRENGTH)
     return PlannedLayer(part, LayerSpec("retouch", retouch=replace(retouch, strength=strength)))
-
-
-def _layer_kind(part: EditConfig) -> LayerKind:
-    source = part.single
-    requested = (part.reversed_layer if part.strength < 0 else None) or part.layer
-    if requested is None:
-        adds_glasses = source.part == "eyes" and part.total_strength > 0
-        return "accessory" if adds_glasses else "surface" if source.is_surface else "replacement"
-    if requested != "auto":
-        return requested
-    return "replacement" if scope_of(part.target).needs_replacement else "surface"
 
 
 def _layer_spec(part: EditConfig, kind: LayerKind) -> LayerSpec:

@@ -19,7 +19,7 @@ from tempcons.base.runtime.machine import environment
 from tempcons.consistency.edited_video import Rendering
 from tempcons.consistency.metrics.evaluate import VideoMetrics, by_logged_key, logged_metrics, with_reduction
 from tempcons.consistency.monitoring.mask_images import PairMasks, load_masks
-from tempcons.consistency.settings import USED
+from tempcons.consistency.settings import PHASE_NAMES, PLAN, USED
 from tempcons.consistency.stage_names import MOVED, SOURCE
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
@@ -212,6 +212,7 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
         summary=summary_table(run.summaries, run.inversion),
         gain=describe_gain(run.summaries),
         curves=validation_charts(run.curve),
+        plan=plan_table(run.settings.get(PLAN, {})),
         curve_parts=CURVE_PARTS,
         variants=list(measured),
         charts=[
@@ -224,6 +225,13 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
         settings=to_yaml(run.settings),
         provenance=to_yaml(manifest),
     )
+
+
+def plan_table(plan: Mapping[str, Any]) -> dict[str, dict[str, str]]:
+    """Format what the phases have trained with, by value and phase."""
+    phases = {title_of(name): plan[name] for name in PHASE_NAMES if name in plan}
+    names = dict.fromkeys(name for record in phases.values() for name in record)
+    return {name: {title: str(record.get(name, "-")) for title, record in phases.items()} for name in names}
 
 
 def draw_masks(masks: Mapping[int, PairMasks]) -> np.ndarray:

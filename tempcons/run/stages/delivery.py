@@ -11,7 +11,7 @@ from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.base.settings.help import program
 from tempcons.consistency.result_file import StoredResult, write_results
-from tempcons.consistency.settings import USED
+from tempcons.consistency.settings import PLAN, USED
 from tempcons.consistency.stage_names import MOVED
 from tempcons.networks.module_generator import unwrapped
 from tempcons.run.bundled_targets import ALLOW_FLAG
@@ -75,7 +75,7 @@ def save_report(
         job.run_log.log_epochs(phase_folders, job.context.cache.reused)
         write_results(job.folder, stored_results(report, edits), original, job.config.family.generator, device)
         all_files = write_report(job.folder, report, files)
-    job.run_log.log_settings({USED: report.settings[USED]})
+    job.run_log.log_settings({name: report.settings[name] for name in (USED, PLAN)})
     job.run_log.log_results(report.logged, all_files)
     return all_files
 

@@ -4,13 +4,14 @@ import logging
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 
 from tempcons.base.frames import Frames
 from tempcons.consistency.additions.step_size import step_metrics
 from tempcons.consistency.metrics.evaluate import VideoMetrics
-from tempcons.consistency.settings import USED
+from tempcons.consistency.settings import PLAN, USED
 from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
 from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.inversion.methods import inversion_name
@@ -46,7 +47,16 @@ def evaluate(edits: Sequence[PersonResult], job: Job) -> Run | None:
     used = {"inversion": inversion_name(job.config.inversion), "precision": job.config.trainer.used_precision}
     if (recipe := edits[0].references.recipe) is not None:
         used |= recipe.differences_from(job.config.recipe)
-    return replace(report, settings={**report.settings, USED: used}, curve=list(job.run_log.points.values()))
+    settings = {**report.settings, USED: used, PLAN: _plans(edits)}
+    return replace(report, settings=settings, curve=list(job.run_log.points.values()))
+
+
+def _plans(edits: Sequence[PersonResult]) -> dict[str, Any]:
+    """Return the plan of the measured layer's phases. Those of further layers and people are in ``other_layers``."""
+    measured = edits[0].references
+    layers = (layer for edit in edits if edit.composited for layer in edit.composited.rendered)
+    others = [{"edit": name, **layer.plan} for name, layer in layers if layer is not measured and layer.plan]
+    return (measured.plan or {}) | ({"other_layers": others} if others else {})
 
 
 def evaluate_references(edit: PersonResult, job: Job) -> StepResults:

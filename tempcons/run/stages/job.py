@@ -19,6 +19,7 @@ from tempcons.run.metrics.identity import FaceNetwork, load_face_network
 from tempcons.run.planning.unused_settings import warn_of_unused_settings
 from tempcons.run.preflight import prepare_run, time_left
 from tempcons.run.stages.style_size import family_for_styles
+from tempcons.run.stages.unused_recipe import warn_of_unused_recipe
 from tempcons.video.clip import read_clip
 from tempcons.video.clip_frames import Clip
 
@@ -69,6 +70,7 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
     face_network = load_face_network(device) if config.metrics.identity and not config.dry_run else None
     is_photo = len(source.frames) == 1
     warn_of_unused_settings(config.edit, config.composed, is_photo or config.composites)
+    warn_of_unused_recipe(config, family, len(source.frames))
     # Without phases there is nothing to log, and W&B takes seconds to start.
     loggers = [] if is_photo or config.draft or config.dry_run else config.logger
     trainer = replace(config.trainer, root_dir=str(folder))

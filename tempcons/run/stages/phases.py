@@ -28,7 +28,7 @@ def run_recipe(
     before = edited.unedited
     if MOVED in results and before is not None and edited.domain == "in":  # its layer holds the difference of the two
         before = phases.restore_motion(before)
-    return PhaseResults(edited, results, phases.measurements, before, phases.used_recipe)
+    return PhaseResults(edited, results, phases.measurements, before, phases.used_recipe, phases.plan_record(phase))
 
 
 def with_anchors(edited: EditedCrops, geometry: Geometry, recipe: Recipe, config: Config) -> EditedCrops:

@@ -21,7 +21,7 @@ from tempcons.base.settings.components import TARGET
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.migration import is_gone, renew, with_current_targets
-from tempcons.base.settings.old_names import CHOICES, INVERSIONS, NOT_RESTORED, SINCE_MOBILE_PTI
+from tempcons.base.settings.old_names import CHOICES, FORMER_DEFAULTS, INVERSIONS, NOT_RESTORED, SINCE_MOBILE_PTI
 from tempcons.base.settings.per_person import SHARED
 from tempcons.base.settings.quoting import FILES, quoted
 from tempcons.base.settings.saved_run import SavedRun, find_saved_config, load_saved_run
@@ -33,6 +33,7 @@ from tempcons.run.sweep.names import NOT_IN_KEY, swept_settings
 from tempcons.run.sweep.saved_code import check_search_path, check_targets
 
 FOLDER_FLAG = re.compile(r"(?P<flag>--config-path|-cp|--config-dir|-cd)(=(?P<folder>.*))?")
+STEPS = re.compile(r"((?:compare\.)?phase[12])\.steps\b")
 # They suit any edit, so they stay when another one is chosen.
 KEPT_FOR_ANY_EDIT = tuple(f"edit.{name}" for name in SHARED)
 
@@ -98,7 +99,9 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     skipped = [*changed, *swept_settings(overrides), *NOT_IN_KEY, *_replaced_groups(saved), "edit.description"]
     skipped += NOT_RESTORED
     restored = [override for _, override in _differences(*with_current_targets([saved.values, before]))]
+    restored = [override for override in restored if not override.endswith(FORMER_DEFAULTS)]
     restored = renew(_without([*restored, *_moved_files(saved)], skipped))
+    restored += _as_upper_limits(restored, changed)
     kept = [override for override in kept if setting_name(override) not in map(setting_name, restored)]
     # Without a name, a changed sweep gets a folder of its own.
     unnamed = ["sweep.name=null"] if after["sweep"]["name"] and "sweep.name" not in map(setting_name, typed) else []
@@ -109,6 +112,13 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
         check_targets([*arguments, *typed], changes)
     print(f"from {folder}: {shlex.join(arguments) or 'the default settings'}", file=sys.stderr)
     return [*arguments, *changes]
+
+
+def _as_upper_limits(restored: Sequence[str], changed: Sequence[str]) -> list[str]:
+    """Return overrides that keep restored steps an upper limit. They were defaults, and would now count as typed."""
+    matches = (STEPS.match(setting_name(override)) for override in restored)
+    names = dict.fromkeys(f"{match[1]}.repeat_pairs" for match in matches if match)
+    return [f"++{name}=false" for name in names if name not in changed]
 
 
 def _search_path(saved: SavedRun) -> list[str]:

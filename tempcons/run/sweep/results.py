@@ -26,7 +26,8 @@ from tempcons.run.sweep.names import NOT_IN_KEY, started_jobs
 # distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
 METRIC_COLUMNS = ["e_warp", "change", "e_warp_2", "e_long", "distance", "sharpness", "motion", "drift", "lpips"]
 METRIC_COLUMNS += ["followed", "blinks", "e_warp_lai2018", "change_lai2018", "coarse_detail", "coarse_detail_abs"]
-GAINS = [f"change_{comparison}" for comparison in COMPARISONS]  # the relative changes of e_warp by the phases alone
+# The relative changes of e_warp by the phases alone.
+GAINS: list[str] = [f"change_{comparison}" for comparison in COMPARISONS]
 METRIC_COLUMNS += ["code_distance", "codes_at_alpha", *GAINS]
 CHANGES = {"change": "e_warp", "change_lai2018": "e_warp_lai2018"}  # relative changes from the direct edit
 PERCENTAGES = [*CHANGES, *GAINS]

@@ -7,6 +7,7 @@ import pandas as pd
 
 from tempcons.run.metrics.table import decimals_for
 from tempcons.run.sweep import seeds
+from tempcons.run.sweep.effects import describe_missing_effects
 from tempcons.run.sweep.results import PERCENTAGES
 from tempcons.run.sweep.tables import heading_of, measured_columns, to_markup, to_text
 
@@ -16,7 +17,6 @@ OF_GAINS = (
     '"before motion" is how the phases change e_warp before the motion step, and "with motion" is the same with that '
     'step on both sides. "change" compares the result with the direct edit, which lacks the step.'
 )
-ALPHA_UNUSED = "In no job did a code move as far as alpha allows. To see its effect, try a value below code_distance."
 DIFFERENCES = (
     "Each value is the mean ± the standard deviation of the difference, over the seeds that both rows have. "
     f"A star means that a paired t-test gives p < {seeds.SIGNIFICANCE}. The other differences may be noise."
@@ -68,13 +68,9 @@ def summarise(table: pd.DataFrame) -> list[Section]:
 
 
 def notes_on(table: pd.DataFrame) -> list[str]:
-    """Return what a reader must know about the table's columns."""
-    notes = []
-    if table.change_before_motion.notna().any():
-        notes.append(OF_GAINS)
-    if "alpha" in table and (table.codes_at_alpha == 0).all():
-        notes.append(ALPHA_UNUSED)
-    return notes
+    """Return what a reader must know about the table's settings and columns."""
+    gains = [OF_GAINS] if table.change_before_motion.notna().any() else []
+    return [*describe_missing_effects(table), *gains]
 
 
 def format_comparison(comparison: seeds.VariantPair, table: pd.DataFrame) -> dict[str, str]:

@@ -126,6 +126,19 @@ def test_saved_values_outlast_other_defaults_but_not_a_change(run, tmp_path):
     assert [job.recipe.lambda_r for job in run("repeat", "old", "-m", "lambda_r=1,2")] == [1, 2]
 
 
+def test_the_defaults_of_an_earlier_release_do_not_count_as_typed(run, tmp_path):
+    run("edit=nada_sketch", "hydra.run.dir=old")
+    path = tmp_path / "old" / "config" / "config.yaml"
+    saved = OmegaConf.load(path)
+    saved.phase2.steps = {"in": 50, "out": 80}
+    saved.phase2.kernel_lr = "${domain.tempcons.phase2.kernel_lr}"
+    OmegaConf.save(saved, path)
+    same = run("repeat", "old")[0].recipe.phase2
+    changed = run("repeat", "old", "phase2.steps=300", "phase2.lr=1e-4")[0].recipe.phase2
+    assert (same.steps, same.repeat_pairs, same.kernel_lr) == (80, False, 0.012)
+    assert (changed.steps, changed.repeat_pairs, changed.kernel_lr) == (300, True, 0.0012)
+
+
 @pytest.mark.skipif(not STORED.exists(), reason="needs the sweeps of earlier releases")
 @pytest.mark.parametrize("release", ["20c94c1", "2b2c8b7", "cd58008", "f1b3dd8"])
 def test_sweeps_of_earlier_releases_open_repeat_and_resume(run, release, tmp_path, capsys):

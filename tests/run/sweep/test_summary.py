@@ -15,10 +15,11 @@ from tiny import ROOT
 from tempcons.base.cache import write_json
 from tempcons.commands.sweep import main
 from tempcons.run.sweep import page
+from tempcons.run.sweep.effects import ALPHA_UNUSED, describe_missing_effects
 from tempcons.run.sweep.plot import CURVES, ESTIMATES, plot_differences, plot_settings, plot_training
 from tempcons.run.sweep.results import read_jobs, read_metrics
 from tempcons.run.sweep.seeds import ONE_SEED, Variant, VariantPair
-from tempcons.run.sweep.summary import ALPHA_UNUSED, UNEQUAL_SEEDS, summarise, summary_text, terminal_text
+from tempcons.run.sweep.summary import UNEQUAL_SEEDS, summarise, summary_text, terminal_text
 from tempcons.run.sweep.tables import jobs_table
 
 pytestmark = pytest.mark.slow
@@ -208,3 +209,21 @@ def test_the_table_has_both_comparisons_and_says_if_alpha_never_bound(tmp_path, 
     [results] = summarise(jobs_table(read_jobs(tmp_path), read_metrics(tmp_path)))
     assert results.cells.loc[1, ["before motion", "with motion", "change"]].tolist() == ["-50%", "-25%", "+10%"]
     assert (ALPHA_UNUSED in results.note) == (codes_at_alpha == 0)
+
+
+@pytest.mark.parametrize(
+    ("errors", "notes"),
+    [
+        ({"r_factor=1": [4, 5], "r_factor=2": [4, 5]}, ["r_factor changed none of these metrics."]),
+        ({"r_factor=1": [4, 5], "r_factor=2": [4.04, 5]}, ["r_factor changed no metric by more than 2%."]),
+        ({"r_factor=1": [4, 5], "r_factor=2": [4, 6]}, []),
+        ({"steps=1": [5], "steps=2": [4], "steps=3": [4]}, ["Among 2,3, steps changed none of these metrics."]),
+        ({"a=1 b=1": [4], "a=2 b=1": [4], "a=1 b=2": [5], "a=2 b=2": [5]}, ["a changed none of these metrics."]),
+        ({"a=1 b=1": [4], "a=2 b=1": [4], "a=1 b=2": [5], "a=2 b=2": [6]}, []),
+        ({"a=1 b=1": [4], "a=2 b=2": [4]}, []),
+    ],
+)
+def test_a_swept_setting_that_changed_nothing_is_named(tmp_path, errors, notes):
+    table = sweep_of(tmp_path, errors)
+    assert describe_missing_effects(table) == notes
+    assert summarise(table)[0].note.startswith(" ".join(notes))
