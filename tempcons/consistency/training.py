@@ -63,4 +63,4 @@ def describe_training(plan: PhasePlan, folder: Path) -> str:
     epochs = load_epochs(folder)
     if not epochs or epochs[-1]["step"] == plan.steps:
         return plan.describe_length()
-    return f"stopped after {epochs[-1]['step']} of {plan.describe_length()}"
+    return f"stopped at step {epochs[-1]['step']}; the plan was {plan.describe_length()}"

@@ -190,7 +190,7 @@ def test_the_log_gives_the_epochs_that_ran(tmp_path, caplog):
     recipe = replace(RECIPE, phase1=PhaseSettings(0.02, 5, steps=1))
     with caplog.at_level("INFO", "tempcons"):
         phases_of(tiny_edited(), recipe, tmp_path, trainer=trainer).run("latent")
-    assert re.search(r"phase 1: done in .*stopped after 2 of 5 epochs", caplog.text)
+    assert re.search(r"phase 1: done in .*stopped at step 2; the plan was 5 steps in 5 epochs", caplog.text)
 
 
 @pytest.mark.parametrize(("limit", "steps"), [(0.5, 2), (1.0, 4), (0.01, 1), (3, 3)])

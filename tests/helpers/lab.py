@@ -9,6 +9,24 @@ from pathlib import Path
 import pytest
 from tiny import ROOT
 
+# The family toy, whose generator reads 24 values.
+TOY_FILES = {
+    "lab/toy.py": """
+import torch.nn.functional as F
+from torch import nn
+
+
+class Toy(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.layer = nn.Conv2d(2, 3, 3, padding=1)
+
+    def forward(self, codes):
+        return F.interpolate(self.layer(codes.view(len(codes), 2, 3, 4)), (48, 64), mode="bicubic").tanh()
+""",
+    "lab/conf/family/toy.yaml": "defaults: [custom, _self_]\nname: toy\ngenerator:\n  _target_: toy.Toy\n",
+}
+
 
 def examples() -> dict[str, str]:
     """Return the code blocks that name a file in lab/, by that path."""

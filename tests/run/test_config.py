@@ -141,7 +141,7 @@ def test_the_domain_selects_the_inversion_of_the_official_networks():
 
 def test_composed_settings_are_resolved_for_the_edit():
     glasses, sketch = (parsed(f"edit={e}", "compare=paper").composed for e in ("eyeglasses", "nada_sketch"))
-    assert (glasses["alpha"], glasses["phase2"]["steps"], glasses["compare"]["phase1"]["lr"]) == (0.12, 14, 0.05)
+    assert (glasses["alpha"], glasses["phase2"]["steps"], glasses["compare"]["phase1"]["lr"]) == (0.12, 24, 0.05)
     assert (sketch["alpha"], sketch["phase2"]["steps"], sketch["compare"]["phase1"]["lr"]) == (0.12, 80, 0.005)
 
 

@@ -12,7 +12,7 @@ import pytest
 import torch
 from command_line import train
 from composed import parsed
-from lab import own_folder, write
+from lab import TOY_FILES, own_folder, write
 from safetensors.torch import save_file
 from tiny_assets import random_weights
 from videos import encode, read_all
@@ -23,22 +23,6 @@ from tempcons.base.frames import to_frames
 
 pytestmark = pytest.mark.slow
 
-FILES = {
-    "lab/toy.py": """
-import torch.nn.functional as F
-from torch import nn
-
-
-class Toy(nn.Module):
-    def __init__(self):
-        super().__init__()
-        self.layer = nn.Conv2d(2, 3, 3, padding=1)
-
-    def forward(self, codes):
-        return F.interpolate(self.layer(codes.view(len(codes), 2, 3, 4)), (48, 64), mode="bicubic").tanh()
-""",
-    "lab/conf/family/toy.yaml": "defaults: [custom, _self_]\nname: toy\ngenerator:\n  _target_: toy.Toy\n",
-}
 TOY = "--config-dir=lab/conf family=toy debug=default trainer=cpu flow=dis min_sharpness=0 metrics.every_epochs=0"
 FRAMES, CALLBACKS = 4, "_target_:pytorch_lightning.callbacks"
 
@@ -57,7 +41,7 @@ def folder(tmp_path_factory) -> Iterator[Path]:
     encode(folder / "source.mp4", to_frames(torch.cat([texture.roll(shift, 3) for shift in range(FRAMES)])))
     encode(folder / "square.mp4", read_all(folder / "source.mp4")[:, :, :96])
     with own_folder(folder), random_weights(folder / "weights"):
-        write(folder, FILES)
+        write(folder, TOY_FILES)
         yield folder
 
 

@@ -71,19 +71,20 @@ OF_BOTH_PHASES = """
     pairs=anchor rare_frames=false pairs_per_step=2 visibility=900 detach_masks=false family.flow.updates=2
 """
 OF_PHASE1 = """
-    alpha=0.5 lambda_rf=9 target_pixels=90 fixed_anchor=true thumbnails=false phase1.lr=1 phase1.epochs=2
-    phase1.schedule=constant phase1.steps=2 phase1.patch=1 phase1.warm_up=0
+    alpha=0.5 lambda_rf=9 target_pixels=90 fixed_anchor=true phase1.lr=1 phase1.epochs=2
+    phase1.schedule=constant phase1.steps=2 phase1.warm_up=0
 """
 OF_PHASE2 = """
     lambda_r=900 r_factor=90 weight_decay=0.01 lambda_m=900 outside_power=3 regularise_every=1 first_layer=1
     max_r_weight=1
-    last_layer=6 frozen_share=0.2 phase2.lr=0.01 phase2.epochs=2 phase2.schedule=constant phase2.kernel_lr=0.1
-    phase2.steps=1 phase2.patch=0.5 phase2.warm_up=1
+    last_layer=6 frozen_share=0.2 phase2.lr=0.01 phase2.epochs=2 phase2.schedule=constant
+    phase2.steps=1 phase2.warm_up=1
 """
-# These reach a key through the steps and the rates of a plan, if they change them; see consistency/test_plan.py.
+# These reach a key only if they change a plan. tests/consistency/test_phase_plan.py has those cases.
 NOT_IN_PLAN = """
     phase1.kernel_lr=0.1 phase1.growth=0.5 phase1.divide_steps=true phase2.noise_lr=0.1 phase2.growth=0.5
     phase2.divide_steps=true device_lr_power=1 ++phase1.repeat_pairs=false ++phase2.repeat_pairs=false
+    thumbnails=false phase1.patch=0.5 phase2.patch=0.5 phase2.kernel_lr=0.1
 """
 OF_A_FIT = "min_sharpness=1.5 metrics.every_epochs=1 metrics.gradients=true +trainer.gradient_clip_val=1e-9"
 GROUPS = [
@@ -112,7 +113,7 @@ GROUPS = [
     Group(CALM, "phase1", "calm_lr_factor=0.5"),
     Group(f"edit=nada_sketch phase=generator residual_motion=0 {JOINT}", "phase2", "phase2.noise_lr=0.1"),
     Group(CALM, "phase1", "anchor=0 typical_anchor=false"),
-    Group(CALM, "phase1", "lambda_target=0 budget=thorough flow=dis domain=in"),
+    Group(CALM, "phase1", "lambda_target=0 flow=dis domain=in"),
     *separately(CALM, "phase1", "family.flow.size=31 family.measuring_flow.kind=farneback"),
     Group(BOTH, "phase1", "recipe=released_code"),
     Group(BOTH, "phase2", OF_PHASE2),
@@ -132,7 +133,7 @@ GROUPS = [
 WITHOUT_EFFECT = {
     "it recomputes the same numbers to save memory": (BOTH, "trainer.checkpointing=true"),
     "auto turns only a sideways picture": (TRACKED, "align.turn=0"),
-    "they change no plan of a short clip with an encoder, on one device": (BOTH, NOT_IN_PLAN),
+    "they change no plan of a short clip with tiny networks and an encoder, on one device": (BOTH, NOT_IN_PLAN),
     "phase 2 reads none of them": (PHASE2, f"{OF_PHASE1} mapper=frames"),
 }
 # Settings and groups without a case, by the reason.

@@ -41,7 +41,7 @@ class PlannedPhases:
     num_layers: int  # of the generator
     has_faces: bool  # the run chooses typical and rare frames
     has_part_masks: bool
-    has_anchor: bool  # the user has chosen one
+    has_anchor: bool  # the user has chosen the only one
 
 
 def warn_of_unused_phase_settings(
@@ -216,7 +216,7 @@ def _of_optimiser(plan: PhasePlan, planned: PlannedPhases, trainer: TrainerConfi
         names = [f"{phase}.{name}" for name in ("growth", "divide_steps", "repeat_pairs")]
         yield names, f"{phase}.steps is not set, so an epoch is one pass over the pairs"
     if frames is not None and frames <= GROWTH_FRAMES:
-        yield [f"{phase}.growth"], f"steps grow above {GROWTH_FRAMES} frames, and the phases get at most {frames}"
+        yield [f"{phase}.growth"], f"steps grow above {GROWTH_FRAMES} frames, and a scene gives at most {frames}"
     if trainer.device_count == 1:
         yield [f"{phase}.divide_steps"], "the run has one device"
     if "max_epochs" in trainer.arguments:

@@ -37,24 +37,28 @@ def warn_of_unused_recipe(config: Config, family: Family, frames: int) -> None:
 def _planned_phases(config: Config, family: Family, clip_frames: int) -> Iterator[PlannedPhases]:
     """Yield the phases of each kind of layer. The cuts aren't known yet, so the clip counts as one scene."""
     generator = family.generator
+    phase = config.phase
+    if "wplus" in config.baselines:  # it trains with the settings of phase 1
+        phase = {"direct": "latent", "generator": "both"}.get(phase, phase)
     for kind in config.layer_kinds:
         recipe = config.recipe_of(kind)
         frames = min(clip_frames, MAX_PER_SCENE) if kind in ON_MESH else clip_frames
         scenes = [range(frames)]
+        windows = anchor_windows(scenes, config.anchor_window, None)
         video = replace(
             config.phase_input,
             frames=frames,
-            pairs=len(frame_pairs(anchor_windows(scenes, config.anchor_window, None), scenes, recipe.pairs)),
+            pairs=len(frame_pairs(windows, scenes, recipe.pairs)),
             flow_size=family.flow_size,
             has_proxy=family.has_proxy(generator),
             has_kernels=tunes_kernels(generator, recipe, config.domain == "in"),
         )
         yield PlannedPhases(
-            phase=config.phase,
+            phase=phase,
             recipe=recipe,
             video=video,
             num_layers=generator.num_layers,
             has_faces=True,
             has_part_masks=kind not in ON_MESH,
-            has_anchor=config.anchor is not None,
+            has_anchor=config.anchor is not None and len(windows) == 1,
         )

@@ -33,6 +33,7 @@ SKETCH = "edit=nada_sketch"
         ("edit=[beard,nada_elf]", "mask_parts=false", ""),
         ("people=[beard,nada_elf]", "lambda_m=1 frozen_share=0.2", ""),
         ("phase=direct", "", "alpha=1"),
+        ("phase=direct baselines=[wplus]", "lambda_photo=1", "lambda_r=1"),
         ("draft=true", "", "alpha=1"),
         ("edit=lipstick", "", "alpha=1"),
     ],

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 import torch
-from lab import write
+from lab import TOY_FILES, write
 from launchers import ROOT, launched_by, sweep_environment
 from safetensors.torch import save_file
 
@@ -18,22 +18,6 @@ import tempcons
 
 pytestmark = pytest.mark.slow
 
-FILES = {
-    "lab/toy.py": """
-import torch.nn.functional as F
-from torch import nn
-
-
-class Toy(nn.Module):
-    def __init__(self):
-        super().__init__()
-        self.layer = nn.Conv2d(2, 3, 3, padding=1)
-
-    def forward(self, codes):
-        return F.interpolate(self.layer(codes.view(len(codes), 2, 4, 4)), (64, 64), mode="bicubic").tanh()
-""",
-    "lab/conf/family/toy.yaml": "defaults: [custom, _self_]\nname: toy\ngenerator:\n  _target_: toy.Toy\n",
-}
 TOY = "--config-dir=lab/conf family=toy codes=codes.safetensors min_sharpness=0 metrics.every_epochs=0"
 SHORT = "phase=generator phase2.steps=2 trainer.accelerator=cpu trainer.num_threads=1 sweep.name=s"
 GRID = "lambda_r=1,900"
@@ -42,9 +26,9 @@ SEARCH = "hydra/sweeper=pareto hydra.sweeper.n_trials=2 lambda_r=interval(1,900)
 
 def sweep(folder: Path, launcher: str, arguments: str) -> dict[str, Path]:
     """Run a sweep of two jobs, check that both have trained, and return their folders by ``lambda_r``."""
-    write(folder, FILES)
+    write(folder, TOY_FILES)
     random = torch.Generator().manual_seed(0)
-    codes = torch.randn(1, 32, generator=random) + 0.2 * torch.randn(3, 32, generator=random)
+    codes = torch.randn(1, 24, generator=random) + 0.2 * torch.randn(3, 24, generator=random)
     save_file({"w": codes}, folder / "codes.safetensors")
     command = [sys.executable, ROOT / "train.py", "-m", *f"{TOY} {SHORT} {arguments}".split(), *launched_by(launcher)]
     ended = subprocess.run(command, cwd=folder, env=sweep_environment(folder), capture_output=True, text=True)

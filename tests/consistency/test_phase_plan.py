@@ -9,6 +9,8 @@ from small_family import phases_of
 from tiny import CPU, tiny_edited, tiny_recipe
 
 from tempcons import compose
+from tempcons.base.cache import make_key
+from tempcons.consistency.driver import Phases
 from tempcons.consistency.pairs import AnchorPairDataModule
 from tempcons.consistency.plan import PhaseInput, plan_phase
 from tempcons.consistency.settings import PhaseSettings
@@ -112,3 +114,23 @@ def test_only_steps_that_change_the_training_train_again(tmp_path):
 
     assert trained(6, False) == trained(9, False) == trained(4, True)  # the video has four pairs
     assert load_epochs(trained(6, True))[-1]["step"] == 6
+
+
+@pytest.mark.parametrize(
+    ("phase", "change"),
+    [
+        *(("phase1", change) for change in ("thumbnails=false", "phase1.patch=1", "phase1.growth=0")),
+        *(("phase1", change) for change in ("phase1.divide_steps=false", "budget=thorough")),
+        *(("phase2", change) for change in ("phase2.patch=1", "phase2.kernel_lr=0.1", "phase2.noise_lr=0.1")),
+        *(("phase2", change) for change in ("phase2.growth=0", "phase2.divide_steps=false", "device_lr_power=1")),
+        ("phase2", "+phase2.repeat_pairs=true"),
+    ],
+)
+def test_what_changes_a_plan_changes_the_cache_key(phase, change, tmp_path, monkeypatch):
+    monkeypatch.setattr(Phases, "phase_input", replace(LONG, domain="in", pairs=100))
+
+    def key(settings):
+        config = sketch(f"trainer.devices=2 lambda_target=0 {settings}")
+        return make_key(phase, phases_of(tiny_edited(), config.recipe, tmp_path, trainer=config.trainer).key(phase))
+
+    assert key(change) != key("")
