@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:  # the command line's checks come before the seconds that importing torch takes
     from torch import Tensor
 
+WATCH_RECONSTRUCTION = "to watch the reconstruction, set edit.strength=0 phase=direct"
+
 
 class TempconsError(Exception):
     """An error that the user can fix: it names the stage, the problem, and the remedy.

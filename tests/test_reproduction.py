@@ -87,7 +87,7 @@ def test_the_three_tables(folder, capsys):
         assert "e_warp (paper)" in shown.out
         assert (reason in shown.err) == (number == "2")
         assert re.search(f"table ?{number}", shown.out.splitlines()[0]), "the first line names a command for this table"
-        table = pd.DataFrame(csv.DictReader(run([*command, "--format=csv"], folder, capsys).out.splitlines()[1:]))
+        table = pd.DataFrame(csv.DictReader(run([*command, "--format=csv"], folder, capsys).out.splitlines()))
         table = table[table["e_warp (paper)"] != ""]
         paper = PAPER[(PAPER.table == number) & (PAPER.row != "beard")]
         assert sorted(zip(table.iloc[:, 0], table.method, strict=True)) == sorted(

@@ -72,6 +72,11 @@ def test_a_result_of_an_earlier_release_renders_its_frames(release, name):
     assert np.abs(to_frames(result.moved_frames)[-1] - stored).max() <= 2
 
 
+def test_a_saved_result_goes_into_a_table(saved):
+    _, result, folder = saved
+    assert tempcons.read_jobs(folder.parent, metrics=True).e_warp.to_dict() == {"result": result.metrics["e_warp"]}
+
+
 def test_a_result_can_be_pickled(saved):
     assert pickle.loads(pickle.dumps(saved[1])).frames.equal(saved[1].frames)
 

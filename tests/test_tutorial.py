@@ -40,7 +40,7 @@ def test_the_commands_run_and_print_what_is_shown(tmp_path, capsys, monkeypatch)
         for arguments in actions:
             sweep.main(arguments)
     printed.append(capsys.readouterr().out)
-    save.assert_called_once_with("ENTITY", "tempcons", "first")
+    save.assert_called_once_with("ENTITY", "tempcons", "first", group_by=[])
 
     shown = "".join(re.findall(r"^```text\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL))
     shown = shown.replace("inversion: joint", "inversion: encoder")  # as TINY sets it

@@ -5,16 +5,19 @@
 
 It measures flicker, drop-outs, lip sync, shape and sharpness. Identity is measured too once its network has been
 downloaded, which metrics.identity=true does. Videos may be folders of images, and may differ in start frame and size.
+The folder of a run stands for its delivered video.
 Settings: clip.start, clip.end, clip.num_frames (of the source), align.*, output.root, output.cache, trainer.
 """
 
 import re
+import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
 from tempcons import api
+from tempcons.base.runtime.run_folder import is_run_folder
 from tempcons.commands import log_to_terminal, new_parser
-from tempcons.errors import ConfigError
+from tempcons.errors import ConfigError, InputError
 from tempcons.video.clip import DEMO, ClipConfig, find_source
 from tempcons.video.source_checks import check_limits
 
@@ -44,6 +47,8 @@ def main(arguments: Sequence[str]) -> None:
     if len(names) != len(edits) or len({"source", *names}) <= len(edits):
         finding = f"the names of {len(edits)} edits are {', '.join(names)}"
         raise ConfigError("compare", finding, "give each a unique name with --names, other than 'source'")
+    edits = [video_of_run(path, edits) if is_run_folder(Path(path)) else path for path in edits]
+    paths = [source, *edits]
     for path in paths:
         check_limits(path)
     defaults = (
@@ -60,6 +65,18 @@ def main(arguments: Sequence[str]) -> None:
     folder = api.new_folder(config.output.root, "compare")
     run(config, dict(zip(names, edits, strict=True)), folder)
     print(f"report: {folder / 'report.html'}")
+
+
+def video_of_run(folder: str, edits: Sequence[str]) -> str:
+    """Return the delivered video in a run's folder; InputError if the run has written none."""
+    if videos := sorted(Path(folder).glob("full.*")):
+        return str(videos[0])
+    runs = [path for path in edits if is_run_folder(Path(path))]
+    remedy = (
+        f"tempcons repeat {shlex.quote(folder)} phase=full writes it. "
+        f"To compare the face crops instead, run: tempcons sweep table {shlex.join(runs)}"
+    )
+    raise InputError("compare", f"the run {folder} has no full.mp4", remedy)
 
 
 def names_of(paths: Sequence[str]) -> list[str]:

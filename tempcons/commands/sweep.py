@@ -1,24 +1,26 @@
-"""Read a sweep: ``tempcons sweep status|table|paper|plot|report DIR``, or create its dashboard on W&B."""
+"""Read a sweep or runs: ``tempcons sweep status|table|paper|plot|report DIR``, or create its dashboard on W&B."""
 
 import argparse
 import os
 import shlex
 import sys
 from collections.abc import Sequence
-from functools import partial
 from pathlib import Path
+
+import pandas as pd
 
 from tempcons.base.settings import old_names
 from tempcons.base.settings.cli import report_errors
 from tempcons.commands import new_parser
-from tempcons.run.sweep.results import command_line, count_states, describe_skipped, read_jobs, read_metrics
-from tempcons.run.sweep.summary import summary_text
-from tempcons.run.sweep.tables import FORMATS, jobs_table, paper_table, to_text
+from tempcons.run.sweep.folders import is_sweep, root_of
+from tempcons.run.sweep.results import command_line, count_states, describe_skipped, metrics_of, read_jobs
+from tempcons.run.sweep.summary import summarise, summary_text, with_columns
+from tempcons.run.sweep.tables import FORMATS, MARKUPS, jobs_table, on_common_clips, paper_table, to_csv, to_text
 
-DESCRIPTION = """Read the folder of a sweep, or create its dashboard.
+DESCRIPTION = """Read a sweep, or create its dashboard. DIR may also be a folder of single runs, or several runs.
 
 status DIR        which jobs are done, failed, skipped or missing
-table DIR         settings and metrics, averaged over the seeds; --format csv has a row for each finished job
+table DIR         settings and metrics, averaged over the clips and seeds; --format csv has a row for each job
 paper DIR         each method's results for each edit; with --table, next to the paper's published numbers
 plot DIR          write DIR/NAME.png: the metrics over the swept settings
 report DIR        write DIR/report.html: table, plots and videos of all jobs
@@ -29,57 +31,97 @@ def main(arguments: Sequence[str]) -> None:
     """Run one of the actions that ``DESCRIPTION`` lists."""
     parser = new_parser("sweep", DESCRIPTION)
     parser.add_argument("command", choices=("status", "table", "paper", "plot", "report", "dashboard"))
-    parser.add_argument("target", metavar="DIR|ENTITY", help="the sweep's folder; for dashboard, a W&B user or team")
+    parser.add_argument("targets", nargs="+", metavar="DIR|ENTITY", help="folders; for dashboard, a W&B user or team")
     parser.add_argument("--format", default="md", choices=FORMATS, help="output format of table and paper")
     parser.add_argument("--out", type=Path, metavar="FOLDER", help="write the plot, or a table in all formats, here")
     parser.add_argument("--table", choices=("1", "2", "3"), help="number of the paper's table")
+    parser.add_argument("--each-clip", action="store_true", help="give each clip its own rows in the table")
+    parser.add_argument("--columns", type=_names, metavar="A,B", help="the table's columns, such as e_warp,lpips")
     parser.add_argument("--project", help="the dashboard's W&B project; default: WANDB_PROJECT, or tempcons")
     parser.add_argument("--group", metavar="NAME", help="the sweep that the dashboard shows; default: all runs")
+    parser.add_argument("--group-by", type=_names, default=[], metavar="A,B", help="group the dashboard, as by clip")
     if "dashboard" not in arguments[:1]:  # a group may have the name of an old action, such as "pareto"
         arguments = [old_names.SWEEP.get(argument, argument) for argument in arguments]
-    options = parser.parse_args(arguments)
+    options = parser.parse_intermixed_args(arguments)
+    if (options.each_clip or options.columns) and options.command != "table":
+        parser.error(f"--each-clip and --columns belong to table; leave them out of {options.command}")
+    if options.columns and options.format == "csv":
+        parser.error("a CSV file has all columns; leave --columns out")
     with report_errors():
         if options.command == "dashboard":
             from tempcons.run.sweep.dashboard import save  # loads matplotlib
 
-            print(save(options.target, options.project or os.environ.get("WANDB_PROJECT") or "tempcons", options.group))
-        elif options.project or options.group:
-            parser.error(f"--project and --group belong to dashboard; leave them out of {options.command}")
+            if len(options.targets) > 1:
+                parser.error("dashboard takes one W&B user or team; name the sweep with --group")
+            project = options.project or os.environ.get("WANDB_PROJECT") or "tempcons"
+            print(save(options.targets[0], project, options.group, group_by=options.group_by))
+        elif options.project or options.group or options.group_by:
+            parser.error(f"--project, --group and --group-by belong to dashboard; leave them out of {options.command}")
         else:
-            read_folder(Path(options.target), options)
+            read_folders(options.targets, options)
 
 
-def read_folder(folder: Path, options: argparse.Namespace) -> None:
-    """Run an action on a sweep's folder, and print how many of its jobs are done."""
+def _names(text: str) -> list[str]:
+    return [name.strip() for name in text.split(",")]
+
+
+def read_folders(folders: list[str], options: argparse.Namespace) -> None:
+    """Run an action on a sweep or on single runs, and print how many of the jobs are done."""
     experiment = f"table{options.table}" if options.command == "paper" and options.table else None
-    jobs = read_jobs(folder, experiment=experiment)
+    jobs = read_jobs(folders, experiment=experiment)
+    root = root_of(folders)
     if options.command == "status":
         print(jobs.reset_index().to_string(index=False, na_rep="-"))
     elif options.command == "report":
         # Imported here because it loads torch, which the other commands don't need.
         from tempcons.run.sweep.page import write_sweep_page
 
-        print(f"report: {write_sweep_page(folder)}")
+        print(f"report: {write_sweep_page(folders)}")
     elif options.command == "plot":
         from tempcons.run.sweep.plot import write_plot  # loads matplotlib
 
-        path = (options.out or folder) / f"{folder.resolve().name}.png"
-        print(f"plot: {write_plot(jobs_table(jobs, read_metrics(folder)), path)}")
+        path = (options.out or root) / f"{root.resolve().name}.png"
+        print(f"plot: {write_plot(jobs_table(jobs, metrics_of(jobs, root)), path)}")
     else:
-        metrics = read_metrics(folder, experiment)
-        command = command_line(folder)
-        if experiment and experiment not in command and "experiment" in read_jobs(folder):  # that ran another table
-            command = shlex.join(["tempcons", "sweep", "paper", str(folder), "--table", options.table])
-        if options.command == "table":
-            format_as = partial(summary_text, jobs_table(jobs, metrics))
-        else:
-            format_as = partial(to_text, paper_table(metrics, options.table))
+        format_table = format_summary if options.command == "table" else format_paper_table
+        texts = format_table(jobs, metrics_of(jobs, root), options)
         if options.out is None:
-            print(format_as(options.format, command), end="")
+            print(texts[options.format], end="")
         else:
-            options.out.mkdir(parents=True, exist_ok=True)
-            for kind in FORMATS:
-                path = options.out / f"{folder.resolve().name}.{kind}"
-                path.write_text(format_as(kind, command), encoding="utf-8")
-                print(path)
+            write_tables(texts, options.out, root.resolve().name)
     print(*describe_skipped(jobs), count_states(jobs), sep="\n", file=sys.stderr)
+
+
+def format_summary(jobs: pd.DataFrame, metrics: pd.DataFrame, options: argparse.Namespace) -> dict[str, str]:
+    """Return the output of ``table`` in each format."""
+    table = jobs_table(jobs, metrics)
+    sections = summarise(table, jobs, options.each_clip)
+    if options.columns:
+        sections = with_columns(sections, options.columns)
+    command = command_line(options.targets)
+    return {kind: summary_text(sections, kind, command) for kind in MARKUPS} | {"csv": to_csv(table)}
+
+
+def format_paper_table(jobs: pd.DataFrame, metrics: pd.DataFrame, options: argparse.Namespace) -> dict[str, str]:
+    """Return the output of ``paper`` in each format."""
+    folders = options.targets
+    command = command_line(folders)
+    ran_another_table = options.table and f"table{options.table}" not in command and "experiment" in read_jobs(folders)
+    if ran_another_table or not is_sweep(folders):
+        number = ["--table", options.table] if options.table else []
+        command = shlex.join(["tempcons", "sweep", "paper", *folders, *number])
+    metrics, notes = on_common_clips(metrics, jobs)
+    if notes and options.format == "csv":  # which has no place for them
+        print(*notes, sep="\n", file=sys.stderr)
+    table = paper_table(metrics, options.table)
+    return {kind: to_text(table, kind, command, notes) for kind in MARKUPS} | {"csv": to_csv(table)}
+
+
+def write_tables(texts: dict[str, str], folder: Path, name: str) -> None:
+    """Write a file for each format, and print its path."""
+    folder.mkdir(parents=True, exist_ok=True)
+    for kind, text in texts.items():
+        path = folder / f"{name}.{kind}"
+        needs_mark = kind == "csv" and not text.isascii()  # Excel recognises UTF-8 only by a byte-order mark
+        path.write_text(text, encoding="utf-8-sig" if needs_mark else "utf-8")
+        print(path)

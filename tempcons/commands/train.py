@@ -31,6 +31,8 @@ ROOT_PACKAGE = "_global_"  # Hydra's name for the whole configuration
 LOAD_SAMPLES = 9
 LOAD = Path("/proc/loadavg")  # the fourth field is "running threads/all threads"
 
+_typed_arguments: list[str] = []  # for messages, because Hydra gets a translation of them
+
 
 @hydra.main(version_base=None, config_path=str(CONF), config_name="config")
 def train(config: DictConfig) -> Objectives | None:
@@ -38,7 +40,10 @@ def train(config: DictConfig) -> Objectives | None:
     folder = Path(HydraConfig.get().runtime.output_dir)
     if HydraConfig.get().mode == RunMode.MULTIRUN:
         return run_job(config, folder)
+    from tempcons.run.sweep.grid import check_single_clip  # loads the video libraries
+
     with report_errors():
+        check_single_clip(config, HydraConfig.get(), _typed_arguments)
         if os.environ.get("WANDB_SWEEP_ID"):  # a trial of a W&B agent
             warn_unless_online(config.logger.get("wandb"))
             name_after_settings(config, folder)
@@ -112,6 +117,7 @@ def spin_if_idle() -> None:
 
 def main(arguments: Sequence[str]) -> None:
     """Run the pipeline, or a sweep of it."""
+    _typed_arguments[:] = arguments
     with report_errors(), lazy_help_allowed():
         sys.argv[1:] = expand_arguments(resolve_config_folders(arguments))  # Hydra reads them from there
         flags = parse_flags(sys.argv[1:])

@@ -51,6 +51,7 @@ def inspect_file(path: Path) -> None:
 def needed_weights(settings: Sequence[str]) -> list[str]:
     """Return the weights of a run, or of all jobs in an experiment's grid. Jobs that a sweep skips are left out."""
     from tempcons.run.config import parse  # slow to import
+    from tempcons.run.sweep.grid import experiment_grid
 
     overrides = expand_arguments(settings)  # only once, as it prints what it has renamed
 
@@ -58,9 +59,9 @@ def needed_weights(settings: Sequence[str]) -> list[str]:
         arguments = [*job, *overrides]
         return parse(compose_overrides(arguments), Origin.of_overrides(arguments)).official_weights()
 
-    params = compose_overrides(overrides, with_hydra=True).hydra.sweeper.get("params") or {}
+    grid = experiment_grid(compose_overrides(overrides, with_hydra=True))
     fixed = {"clip.path", "seed", *map(setting_name, overrides)}  # the first two need no weights
-    grid = [f"{name}={values}" for name, values in params.items() if name not in fixed]
+    grid = [argument for argument in grid if setting_name(argument) not in fixed]
     if not grid:
         return weights_of([])
     names = []

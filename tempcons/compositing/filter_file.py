@@ -25,7 +25,7 @@ MAX_LAYERS = 8
 MAX_TEXT = 400  # maximum number of characters in the name and in each licence
 
 
-def save_filter(path: Path, filter_: Filter) -> Path:
+def save_filter(path: str | Path, filter_: Filter) -> Path:
     """Write a filter, and return its path.
 
     Raises:
@@ -33,11 +33,11 @@ def save_filter(path: Path, filter_: Filter) -> Path:
 
     Example:
         >>> import tempcons
-        >>> from pathlib import Path
-        >>> path = tempcons.save_filter(Path("subtle.safetensors"), tempcons.find_filter("lipstick").scaled(0.5))
-        >>> len(tempcons.find_filter(str(path)).layers)
+        >>> path = tempcons.save_filter("subtle.safetensors", tempcons.find_filter("lipstick").scaled(0.5))
+        >>> len(tempcons.find_filter(path).layers)
         1
     """
+    path = Path(path).expanduser()
     encoded = [encode_layer(layer) for layer in filter_.layers]
     arrays = {
         f"{index}.{name}": np.ascontiguousarray(array)

@@ -3,7 +3,6 @@
 It is a safetensors file, so reading it runs no code. docs/own_model.md describes the format.
 """
 
-import hashlib
 import json
 import math
 import shlex
@@ -13,29 +12,32 @@ from pathlib import Path
 from typing import Any
 
 import torch
-from safetensors import SafetensorError, safe_open
 from safetensors.torch import save
 from torch import Tensor, nn
 
 from tempcons.base.runtime.new_files import write_atomically
+from tempcons.base.runtime.run_folder import RESULT_FILE
 from tempcons.errors import InputError
-from tempcons.networks.family import load_published
+from tempcons.networks.family import load_generator_file, load_published
 from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.module_checks import are_equal
-from tempcons.networks.module_copy import COMPILED_MODULE, copy_of
+from tempcons.networks.module_copy import copy_of
 from tempcons.networks.render import device_of, render_images
 from tempcons.networks.weights.fetch import fetch_packaged
-from tempcons.networks.weights.load import load_generator
-from tempcons.networks.weights.settings import SIZES
+from tempcons.networks.weights.run_result import (
+    FORMAT,
+    HEADER_KEY,
+    WEIGHTS,
+    ResultFile,
+    checksum,
+    tensors_of,
+    weight_size,
+)
+from tempcons.networks.weights.settings import MOBILE, SIZES
 
-FORMAT = 1
-FIRST_FILE = "result.safetensors"
-HEADER_KEY = "tempcons"
-WEIGHTS = "weights."
 FLOWS = "flows"
 LICENCE = "that of the generator that it was tuned from"
-# The size of an unchanged weight may differ by this fraction, because loading rounds differently on another machine.
-SIZE_TOLERANCE = 1e-3
 RENDERING, RENDERING_PX = "rendering", 32  # the entry with some pixels of the first frame, and its largest side
 
 
@@ -61,11 +63,15 @@ def write_results(
         published: the setting ``family.generator``. If it names published weights, they are loaded by that name.
         device: where a user's generator renders the pixels by which it is recognised.
     """
-    before = _tensors(original)
+    if isinstance(original, MobileStyleGAN) and isinstance(published, str) and published != MOBILE:
+        # The run started from an earlier result. Stored against the published weights, this one loads without that.
+        published = MOBILE
+        original = load_published(MOBILE, original.size).generator
+    before = tensors_of(original)
     base = {"name": published, "size": original.size} if isinstance(published, str) and published in SIZES else None
     paths = [_path(folder, index) for index in range(len(results))]
     for path, result in zip(paths, results, strict=True):
-        after = _tensors(result.generator)
+        after = tensors_of(result.generator)
         changed = {name: value for name, value in after.items() if name not in before or not value.equal(before[name])}
         # Half precision is known to render a StyleGAN's frames within rounding. Any other network may need more.
         is_half = isinstance(result.generator, FaceGenerator)
@@ -83,11 +89,11 @@ def write_results(
             "metrics": dict(result.metrics),
             "generator": base,
             "late_fields": getattr(result.generator, "late_fields", 0),
-            "unchanged": {name: float(f"{_size(after[name]):.6g}") for name in after if name not in changed},
+            "unchanged": {name: float(f"{weight_size(after[name]):.6g}") for name in after if name not in changed},
             "licence": LICENCE,
         }
         tensors = {name: value.contiguous() for name, value in tensors.items()}
-        header = {"format": FORMAT, **header, "sha256": _digest(tensors, header)}
+        header = {"format": FORMAT, **header, "sha256": checksum(tensors, header)}
         write_atomically(path, save(tensors, {HEADER_KEY: json.dumps(header)}))
     for path in _paths(folder)[len(paths) :]:
         path.unlink()
@@ -107,25 +113,12 @@ def read_result(
         TempconsError: there is no such result, its file is damaged or of a newer format, or it needs another generator.
     """
     path = _find(folder, layer)
-    header, tensors = _read(path, with_tensors=True)
-    codes = tensors["codes.first"].expand(len(tensors["codes.varying"]), *tensors["codes.first"].shape).clone()
-    codes[:, tensors["codes.varies"]] = tensors["codes.varying"]
-    changed = {name.removeprefix(WEIGHTS): value for name, value in tensors.items() if name.startswith(WEIGHTS)}
-    changed = _with_plain_names(changed)
-    unchanged = _with_plain_names(header["unchanged"])
+    file = ResultFile.read(path)
+    header = file.header
+    tensors = file.tensors
+    codes = file.codes()
     tuned = _original(path, header, generator)
-    if isinstance(tuned, FaceGenerator):  # the tensors that were fitted to the clip have other shapes
-        for name in dict(tuned.noises.named_buffers()):
-            noise = changed.get(f"noises.{name}", getattr(tuned.noises, name))
-            setattr(tuned.noises, name, noise.float().clone())
-        if "motion" in changed:
-            tuned.motion = changed["motion"].float().clone()
-        tuned.late_fields = header["late_fields"] or tuned.late_fields
-    if problem := _mismatch(_tensors(tuned), changed, unchanged):
-        finding = f"{path} was made with another generator: {problem}"
-        raise InputError("load", finding, "pass the one that the run started from, with its weights, as generator=")
-    tuned.load_state_dict(changed, strict=False)
-    tuned.requires_grad_(False).eval()
+    file.load_into(tuned)
     if RENDERING in tensors and not are_equal(_sampled_pixels(tuned, codes, device), tensors[RENDERING]):
         finding = f"{path} was made with another generator: this one has the same weights, but renders other frames"
         remedy = "give it the same settings and noise as in the run, also in buffers that its state_dict leaves out"
@@ -142,11 +135,6 @@ def _sampled_pixels(generator: nn.Module, codes: Tensor, device: torch.device) -
     return image[:, ::step, ::step].half()
 
 
-def _with_plain_names(weights: dict[str, Any]) -> dict[str, Any]:
-    """Remove what ``torch.compile`` adds to the names of weights, which files of earlier releases have."""
-    return {name.replace(f"{COMPILED_MODULE}.", ""): value for name, value in weights.items()}
-
-
 def _find(folder: Path, layer: int | str) -> Path:
     if not folder.is_dir() or (folder / "multirun.yaml").exists():
         finding = f"{folder} is the folder of a sweep" if folder.is_dir() else f"{folder} is no folder"
@@ -156,34 +144,19 @@ def _find(folder: Path, layer: int | str) -> Path:
             f"for a run from before 1.0, tempcons repeat {shlex.quote(str(folder))} gives one that loads. "
             "A draft, a photo and an edit that needs no generator store no result"
         )
-        raise InputError("load", f"{folder} has no {FIRST_FILE}", remedy)
+        raise InputError("load", f"{folder} has no {RESULT_FILE}", remedy)
     if isinstance(layer, int) and 0 <= layer < len(paths):
         return paths[layer]
-    names = [_read(path, with_tensors=False)[0].get("name") for path in paths]
+    names = [ResultFile.read(path, with_tensors=False).header.get("name") for path in paths]
     if layer not in names:
         known = ", ".join(f"{index} ({name})" for index, name in enumerate(names))
         raise InputError("load", f"{folder} has no layer {layer!r}", f"its layers are {known}")
     return paths[names.index(layer)]
 
 
-def _read(path: Path, with_tensors: bool) -> tuple[dict[str, Any], dict[str, Tensor]]:
-    try:
-        with safe_open(path, "pt") as file:
-            header = dict(json.loads(file.metadata()[HEADER_KEY]))
-            if (version := header.pop("format")) > FORMAT:
-                finding = f"{path} has format {version}, and this version reads format {FORMAT}"
-                raise InputError("load", finding, "upgrade tempcons")
-            tensors = {name: file.get_tensor(name) for name in (file.keys() if with_tensors else [])}
-        if with_tensors and header.pop("sha256") != _digest(tensors, header):
-            raise ValueError("the checksum differs")
-    except (SafetensorError, OSError, KeyError, TypeError, ValueError) as error:
-        raise InputError("load", f"{path} is damaged ({error})", "copy it again, or repeat the run") from error
-    return header, tensors
-
-
 def _original(path: Path, header: dict[str, Any], generator: nn.Module | str | Path | None) -> nn.Module:
     if isinstance(generator, str | Path):
-        return load_generator(Path(generator).expanduser()).generator
+        return load_generator_file(Path(generator).expanduser()).generator
     if generator is not None:
         return copy_of(generator)
     published = header["generator"] or {}
@@ -196,21 +169,9 @@ def _original(path: Path, header: dict[str, Any], generator: nn.Module | str | P
     return load_published(name, size).generator
 
 
-def _mismatch(state: dict[str, Tensor], changed: dict[str, Tensor], unchanged: dict[str, float]) -> str:
-    """Describe the first difference between a generator's weights and those that a file expects; "" for none."""
-    for name in sorted({*state, *changed, *unchanged}):
-        if name not in state or (name not in changed and name not in unchanged):
-            return f"only one of them has {name}"
-        if name in changed and changed[name].shape != state[name].shape:
-            return f"{name} has another shape"
-        if name in unchanged and abs(_size(state[name]) - unchanged[name]) > SIZE_TOLERANCE * unchanged[name]:
-            return f"{name} has other values"
-    return ""
-
-
 def _path(folder: Path, index: int) -> Path:
     """Return result.safetensors, result_1.safetensors, and so on."""
-    return folder / (f"result_{index}.safetensors" if index else FIRST_FILE)
+    return folder / (f"result_{index}.safetensors" if index else RESULT_FILE)
 
 
 def _paths(folder: Path) -> list[Path]:
@@ -220,22 +181,5 @@ def _paths(folder: Path) -> list[Path]:
     return paths
 
 
-def _tensors(module: nn.Module) -> dict[str, Tensor]:
-    return {name: value.detach().cpu() for name, value in module.state_dict().items() if isinstance(value, Tensor)}
-
-
 def _half(value: Tensor) -> Tensor:
     return value.half() if value.is_floating_point() and value.half().isfinite().all() else value.clone()
-
-
-def _size(value: Tensor) -> float:
-    """Return the sum of the finite magnitudes, by which a weight is recognised without storing it."""
-    return (value if value.is_complex() else value.double()).abs().nan_to_num(0, 0).sum().item()
-
-
-def _digest(tensors: Mapping[str, Tensor], header: Mapping[str, Any]) -> str:
-    digest = hashlib.sha256(json.dumps(header, sort_keys=True).encode())
-    for name, value in sorted(tensors.items()):
-        digest.update(f"{name} {value.dtype} {list(value.shape)}".encode())
-        digest.update(value.flatten().view(torch.uint8).numpy().tobytes())
-    return digest.hexdigest()

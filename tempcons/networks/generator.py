@@ -185,6 +185,18 @@ class FaceGenerator(ImageGenerator):
         """Return each noisy layer's stored noise map: (1, 1, H, W), or (1 + K, H, W, C) if it is trainable."""
         return [getattr(self.noises, f"noise_{index}") for index in range(len(self.convolutions()))]
 
+    @property
+    def is_fitted_to_clip(self) -> bool:
+        """Whether it has a clip's own noise maps or warp, which suit only that clip's codes."""
+        return self.motion is not None or any(maps.shape[1] > 1 for maps in self.const_noises())
+
+    def adopt_fitted_buffers(self, state: dict[str, Tensor]) -> None:
+        """Take the noise maps and the warp from a state dict. Loading it would refuse their fitted shapes."""
+        for name, maps in list(self.noises.named_buffers()):
+            setattr(self.noises, name, state.get(f"noises.{name}", maps).float().cpu().clone())
+        if "motion" in state:
+            self.motion = state["motion"].float().cpu().clone()
+
     def learn_noises(self, sizes: Sequence[int], changes: int = 0) -> list[nn.Parameter]:
         """Give the last layer of each of ``sizes`` a trainable per-channel noise map; see :func:`noise_at`.
 

@@ -18,7 +18,7 @@ def render_batch(memory: int, size: int) -> int:
     return max(1, min(memory // (BYTES_PER_PX * size**2), MAX_BATCH_SIZE))
 
 
-def render_frames(generator: ImageGenerator, codes: Tensor, path: Path | None, device: torch.device) -> Frames:
+def render_frames(generator: ImageGenerator, codes: Tensor, path: str | Path | None, device: torch.device) -> Frames:
     """Render (T, L, D) codes in batches into a ``.npy`` file, or for None in memory. The generator ends on the CPU.
 
     Example:
@@ -39,7 +39,8 @@ def render_frames(generator: ImageGenerator, codes: Tensor, path: Path | None, d
     if device.type == "cuda":
         batch_size = render_batch(torch.cuda.get_device_properties(device).total_memory, generator.size)
     batches = generator.map_batches(synthesise, codes, device, batch_size)
-    frames = store_frames(path, (len(codes), generator.size, generator.size), batches)
+    file = None if path is None else Path(path).expanduser()
+    frames = store_frames(file, (len(codes), generator.size, generator.size), batches)
     generator.to("cpu")
     return frames
 

@@ -17,9 +17,10 @@ from tempcons.base.settings.quoting import LISTS, STACKS, TEXTS, is_parsable, qu
 from tempcons.editing.sentences.limits import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
 from tempcons.editing.sentences.parser import parse_text, split_strength
 from tempcons.editing.sentences.paths import is_path
-from tempcons.errors import ConfigError
+from tempcons.errors import WATCH_RECONSTRUCTION, ConfigError
 from tempcons.run.agent import agent_overrides
 
+NO_EDIT = ("none", "nothing", "identity", "reconstruct", "reconstruction")
 DRY_RUN = "dry_run=true"
 # A dry run leaves no folder, no log and no record of its settings.
 DRY_RUN_OVERRIDES = ("hydra.run.dir=.", "hydra.output_subdir=null", "hydra/job_logging=stdout")
@@ -124,6 +125,9 @@ def edit_argument(argument: str, edits: Collection[str], is_sweep: bool = False,
     texts = _texts(value, is_sweep)
     if prefix or name != "edit" or re.match(r"\[|\w+\(", value) or (len(texts) > 1 and not is_sweep):
         return argument
+    for text in texts:
+        if text.lower() in NO_EDIT and text not in edits:
+            raise ConfigError("edit", f"{text!r} asks for no change", WATCH_RECONSTRUCTION)
     if has_source and not any(text in edits for text in texts):
         return f"edit.target={value}"
     readings = [[] if is_path(text) else parse_text(text, edits).requests for text in texts]

@@ -8,11 +8,13 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from tempcons.base.runtime.run_folder import RESULT_FILE
 from tempcons.consistency.setup.checks import checked_codes
 from tempcons.errors import InputError, WeightsError
 from tempcons.networks.weights.layouts import is_array
 from tempcons.networks.weights.load import explain_read_errors, read_file
 from tempcons.networks.weights.pickles import as_tensor
+from tempcons.networks.weights.run_result import ResultFile, holds_result
 from tempcons.video.images import natural_key
 
 SUFFIXES = ".safetensors", ".latent", ".npy", ".npz", ".pt", ".pth"  # the files that are read in a folder
@@ -28,11 +30,13 @@ def read_codes(path: Path) -> Tensor:
 
     Args:
         path: a file with one array, or with a list or a dictionary that has an entry for each frame; or a folder with a
-            file for each frame. Frames are sorted by the numbers in their names.
+            file for each frame. Frames are sorted by the numbers in their names. A run's result works too.
 
     Raises:
         InputError: it has no such codes.
     """
+    if file := find_result(path):
+        return checked_codes(ResultFile.read(file).codes())
     files = _files_in(path) if path.is_dir() else [path]
     parts: list[Tensor] = []
     try:
@@ -51,6 +55,12 @@ def read_codes(path: Path) -> Tensor:
     if not codes.isfinite().all():
         raise InputError("codes", f"{path} has numbers that are not finite", "check how they were made")
     return checked_codes(codes)
+
+
+def find_result(path: Path) -> Path | None:
+    """Return the file of a run's result, given that file or the run's folder; None for any other codes."""
+    file = path / RESULT_FILE if path.is_dir() else path
+    return file if holds_result(file) else None
 
 
 def in_shape(codes: Tensor, shape: Sequence[int]) -> Tensor | None:

@@ -2,6 +2,7 @@
 
 import copy
 import logging
+import shlex
 from pathlib import Path
 from typing import Any
 
@@ -31,9 +32,10 @@ from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.module_generator import ModuleGenerator
 from tempcons.networks.training.settings import TrainerConfig, computes_on_gpu
 from tempcons.networks.weights.fetch import fetch_packaged
+from tempcons.networks.weights.run_result import ResultFile
 from tempcons.networks.weights.settings import FamilyConfig
 from tempcons.run.cached_phases import CachedPhases
-from tempcons.run.codes_file import in_shape, read_codes
+from tempcons.run.codes_file import find_result, in_shape, read_codes
 from tempcons.run.config import SETTINGS, MetricsConfig, OutputConfig
 from tempcons.run.nested_settings import flattened
 from tempcons.run.report.outcome import report_of, write_outcome
@@ -72,6 +74,8 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
     clip = open_clip(clip_config) if clip_config.path != DEMO or "clip.path" in typed else None
     codes, frame_ids = _select_frames(codes, clip, clip_config, path)
     family = build_dataclass(FamilyConfig, composed["family"], "family")
+    if result := find_result(path):
+        _warn_of_result(ResultFile.read(result), family)
     generator = _load_generator(family, trainer)
     codes = _in_declared_shape(codes, generator, family.name, path)
     raw, composed = _resolved(config, origin, path.stem, is_spatial=codes.ndim > 3)
@@ -129,6 +133,17 @@ def _select_frames(codes: Tensor, clip: Clip | None, config: ClipConfig, path: P
         finding = f"{path} has {len(codes)} codes, but the clip has {len(clip.frames)} frames"
         raise InputError("codes", finding, "give one code for each frame, or set clip.start and clip.end")
     return codes[clip.frame_ids], clip.frame_ids
+
+
+def _warn_of_result(result: ResultFile, family: FamilyConfig) -> None:
+    """Warn if the codes of a run's result won't render that run's video."""
+    published = (result.header["generator"] or {}).get("name")
+    if result.changed_weights() and published in (None, family.generator):
+        setting = shlex.quote(f"family.generator={result.path}")
+        remedy = f"add {setting}" if published else "tempcons.load(FOLDER, generator) returns it"
+        log.warning("codes: they render their run's video only with its tuned generator; %s", remedy)
+    if len(set(np.diff(result.header["frame_ids"]))) > 1:
+        log.warning("codes: their run has left frames out, so they aren't neighbours; phase=both stores all frames")
 
 
 def _load_generator(family: FamilyConfig, trainer: TrainerConfig) -> nn.Module:

@@ -34,6 +34,7 @@ from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
 from tempcons.networks.family import Family
 from tempcons.run.config import Config
+from tempcons.run.metrics.reconstruction import Reconstruction
 from tempcons.run.planning.plan import EditProbe, PlannedLayer, plan_layers
 from tempcons.video.clip_frames import Clip
 
@@ -49,6 +50,7 @@ class Person:
     inverted: Aligned  # the crops that were inverted: all frames with the face, or only the reference frames
     latents: Latents  # the codes of the inverted frames, and their generator
     family: Family
+    reconstruction: Reconstruction | None = None  # None unless a run has measured it
 
     @property
     def aligned(self) -> Aligned:

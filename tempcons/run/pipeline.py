@@ -21,10 +21,11 @@ from tempcons.run.stages.editors import adapt_editors, prepare_editors
 from tempcons.run.stages.evaluation import evaluate
 from tempcons.run.stages.job import open_job
 from tempcons.run.stages.phases import run_recipe
+from tempcons.run.stages.reconstruction import with_reconstruction
 from tempcons.run.stages.reference_frames import direct_edit, reference_indices
 
 
-def run_pipeline(config: Config, folder: Path) -> dict[str, float]:
+def run_pipeline(config: Config, folder: str | Path) -> dict[str, float]:
     """Run the stages that ``config`` selects, reusing cached ones, and write the outputs to ``folder``.
 
     Returns:
@@ -38,15 +39,16 @@ def run_pipeline(config: Config, folder: Path) -> dict[str, float]:
 
     Example:
         >>> import tempcons
-        >>> from pathlib import Path
-        >>> tempcons.run_pipeline(tempcons.compose("edit=nada_sketch"), Path("outputs/sketch"))  # doctest: +SKIP
+        >>> tempcons.run_pipeline(tempcons.compose("edit=nada_sketch"), "outputs/sketch")  # doctest: +SKIP
     """
+    folder = Path(folder).expanduser()
     downloads = without_downloads(config) if config.dry_run else nullcontext()
     with downloads, open_job(config, folder) as job:  # clip, networks, cache, loggers
         edits: list[PersonResult] = []
         for person_config in configs_per_person(job):
             person_config = prepare_editors(person_config, job)  # such as learning a style
             person = invert_person(person_config, job.clip, job.context, for_any_edit=False)  # track, align, invert
+            person = with_reconstruction(person, person_config, job.context)
             person_config = adapt_editors(person_config, person, job)
             edits.append(apply_edit(person_config, person, edits, job, edit_consistently))  # and bake the layers
         files = deliver(edits, job)  # video, filter

@@ -15,7 +15,10 @@ from tempcons.base.runtime.threads import limit_threads
 from tempcons.base.runtime.time_left import equivalent_frames, log_time_left, on_references, run_stages
 from tempcons.consistency.setup.checks import check_components
 from tempcons.editing.prompts import check_texts
+from tempcons.errors import ConfigError
 from tempcons.networks.device import pick_device
+from tempcons.networks.family import Family
+from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.networks.weights.settings import MOBILE
@@ -44,6 +47,17 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
     if config.family.generator == MOBILE:  # at 1024 px, fragmentation would waste gigabytes
         keep_freed_memory()
     return pick_device(config.trainer, config.family)
+
+
+def check_invertible(family: Family, config: Config) -> None:
+    """Raise ConfigError if the generator comes from a run that has fitted it to the frames of its own clip."""
+    if isinstance(family.generator, FaceGenerator) and family.generator.is_fitted_to_clip:
+        finding = f"{config.family.generator} has the noise maps or the warp of one clip, and renders only that clip"
+        remedy = (
+            "use it with its run's result.safetensors as codes, or read that run with tempcons.load. "
+            "A run with inversion=pti gives a generator for other clips of the person"
+        )
+        raise ConfigError("family", finding, remedy)
 
 
 def time_left(config: Config, clip: Clip) -> AbstractContextManager:

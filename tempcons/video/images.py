@@ -87,7 +87,8 @@ def list_images(folder: Path) -> list[Path]:
     images = image_paths(folder)
     if videos := separate_videos(folder):
         finding = f"{folder} holds videos ({_first_names(videos)}), not the frames of one clip"
-        raise InputError("clip", finding, _shell_loop_hint(folder))
+        setting = shlex.quote(f"clip.path={folder}")
+        raise InputError("clip", finding, f"give one of them, or edit all with: tempcons -m {setting}")
     if not images:
         files = _visible_files(folder)
         remedy = f"frames must end in {', '.join(sorted(IMAGE_SUFFIXES))}"
@@ -178,7 +179,7 @@ def _first_names(paths: Sequence[Path]) -> str:
 
 
 def _shell_loop_hint(folder: Path) -> str:
-    """Suggest a loop in the system's shell that edits each photo or video of a folder."""
+    """Suggest a loop in the system's shell that edits each photo or animation of a folder."""
     if os.name == "nt":
         loop = f'for %f in ("{folder}\\*") do tempcons "clip.path=%f" edit=smile'
     else:

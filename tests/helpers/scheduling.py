@@ -16,6 +16,7 @@ LONGEST_FIRST = (
     "tests/run/sweep/test_sweep.py",
     "tests/test_own_components.py",
     "tests/test_end_to_end.py",
+    "tests/test_studies.py",
     "tests/test_notebooks.py",
     "tests/test_ffhq.py",
     "tests/test_gpu_default.py",

@@ -1,13 +1,17 @@
 """Folders of finished sweeps, without running one."""
 
+import json
 from pathlib import Path
 
+import pandas as pd
 import yaml
 from sweep_app import write_results
 from videos import moving_square
 
 from tempcons.base.cache import write_json
 from tempcons.base.frames import Frames
+from tempcons.run.sweep.results import read_jobs, read_metrics
+from tempcons.run.sweep.tables import jobs_table
 from tempcons.video.write import VideoSettings, write_video
 
 FPS = 12.5
@@ -31,6 +35,20 @@ def write_job(run: Path, *overrides: str, alpha: float = 0.1) -> Path:
     metrics = write_results(run, lambda_r, alpha, config["phase"])
     write_json(run / "status.json", {"state": "done", "metrics": metrics})
     return run
+
+
+def sweep_of(folder: Path, errors: dict[str, list]) -> pd.DataFrame:
+    """Write jobs with these E_warp in 1e-4, by settings and seed, and return their table. None is a failed job."""
+    for index, (settings, values) in enumerate(errors.items()):
+        for seed, value in enumerate(values):
+            run = write_job(folder / f"job{index}{seed}", *settings.split(), f"seed={seed}")
+            if value is None:
+                write_json(run / "status.json", {"state": "failed", "error": "no face"})
+                continue
+            document = json.loads((run / "metrics.json").read_bytes())
+            document["phase2"] |= {"e_warp": value * 1e-4, "e_warp_lai2018": value * 2e-4}
+            write_json(run / "metrics.json", document)
+    return jobs_table(read_jobs(folder), read_metrics(folder)).sort_values("job")
 
 
 def write_sweep(folder: Path) -> Path:

@@ -118,5 +118,5 @@ def test_folder_of_videos_is_rejected(folder) -> None:
     for name in ("a.mp4", "b.MOV"):
         encode(folder / name, FRAMES)
         Image.fromarray(FRAMES[0]).save((folder / name).with_suffix(".jpg"))
-    with pytest.raises(InputError, match=r"holds videos \(a\.mp4, b\.MOV\).* for f in"):
+    with pytest.raises(InputError, match=r"holds videos \(a\.mp4, b\.MOV\).* tempcons -m 'clip.path="):
         read(folder)

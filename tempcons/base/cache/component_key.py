@@ -37,5 +37,5 @@ def hash_named_files(value: Any) -> list[str]:
     # Unlike the methods of Path, these functions take any text.
     if isinstance(value, str | Path) and os.path.isfile(os.path.expanduser(value)):
         path = os.path.expanduser(value)
-        return [hash_file_once(path)]
+        return [hash_file_once(path)] if os.access(path, os.R_OK) else []  # its reader reports that
     return []

@@ -1,8 +1,10 @@
 """Quoting of command-line values whose commas, brackets, quotes or ``${`` Hydra's grammar would interpret."""
 
+import glob
 import os
 import re
 import shlex
+from typing import Any
 
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.core.override_parser.types import Quote, QuotedString
@@ -10,8 +12,10 @@ from hydra.errors import HydraException
 
 from tempcons.base.settings.argument import Argument
 
+CLIP = "clip.path"
+GLOB = r"glob\((.*)\)"
 # Settings that name a user's file or folder.
-FILES = ("clip.path", "align.landmarks_path", "edit.file", "edit.examples", "family.generator", "codes")
+FILES = (CLIP, "align.landmarks_path", "edit.file", "edit.examples", "family.generator", "codes")
 TEXTS = ("edit.source", "edit.target")
 STACKS = ("edit", "edit.stack")
 LISTS = (*STACKS, "people")
@@ -22,6 +26,21 @@ def quoted(value: str) -> str:
     return QuotedString(value.replace("${", r"\${"), Quote.single).with_quotes()
 
 
+def quoted_if_needed(value: str) -> str:
+    """Quote a value, unless it is a plain name or path that Hydra reads as a text."""
+    is_plain = re.fullmatch(r"[\w./-]+", value, re.ASCII) and override_values(f"name={value}") == [value]
+    return value if is_plain else quoted(value)
+
+
+def override_values(argument: str) -> list[Any]:
+    """Return the value of ``NAME=VALUE`` without its quotes, or each value of a sweep. Interpolations stay."""
+    override = OverridesParser.create().parse_override(argument)
+    if not override.is_sweep_override():
+        return [override.value()]
+    texts = override.sweep_string_iterator()
+    return [value for text in texts for value in override_values(f"name={text}")]
+
+
 def quote_argument(argument: str, is_sweep: bool = False) -> str:
     """Quote the value of ``NAME=VALUE`` if it is a file name or a text prompt that Hydra would misread."""
     prefix, name, _, value = Argument.parse(argument)
@@ -29,6 +48,8 @@ def quote_argument(argument: str, is_sweep: bool = False) -> str:
         return f"{name}=[{','.join(quoted(text.strip()) for text in listed[1].split(','))}]"
     if not value or name not in FILES + TEXTS:
         return argument
+    if name == CLIP and re.fullmatch(GLOB, value):  # Hydra would search the options of a group, and not files
+        return f"{prefix}{name}={QuotedString(value, Quote.single).with_quotes()}"
     to_quote = _files_to_quote if name in FILES else _prompts_to_quote
     values = to_quote(argument, value, is_sweep)
     return f"{prefix}{name}={','.join(map(quoted, values))}" if values else argument
@@ -42,9 +63,10 @@ def for_shell(name: str, value: str) -> str:
 def _files_to_quote(argument: str, value: str, is_sweep: bool) -> list[str]:
     """Return the file names that need quoting.
 
-    In a sweep, a value that Hydra can't parse and that is not an existing file is split at its commas.
+    In a sweep, a value that Hydra can't parse and that names no existing file is split at its commas.
     """
-    exists = os.path.exists(os.path.expanduser(value))
+    path = os.path.expanduser(value)
+    exists = os.path.exists(path) or any(glob.iglob(path, recursive=True))
     if not exists and is_parsable(argument):
         return []  # quoted already, several files, or a file that is missing
     return [os.path.expanduser(name) for name in (value.split(",") if is_sweep and not exists else [value])]

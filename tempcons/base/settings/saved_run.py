@@ -1,5 +1,6 @@
 """The settings in the folder of a run or a sweep, as Hydra saves them."""
 
+import os
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -22,7 +23,7 @@ class SavedRun:
 
     values: dict[str, Any]
     overrides: list[str]  # the command line's settings; a sweep's grid comes first
-    hydra: dict[str, Any]  # Hydra's own section; empty for a run from Python
+    hydra: dict[str, Any]  # Hydra's own section; a run from Python has at most its working directory
     is_sweep: bool
 
     @property
@@ -43,6 +44,7 @@ def save_run(folder: Path, config: DictConfig, overrides: Sequence[str]) -> None
     (folder / "config").mkdir(parents=True, exist_ok=True)
     OmegaConf.save(config, folder / "config" / "config.yaml")
     (folder / "config" / "overrides.yaml").write_text(yaml.safe_dump(list(overrides)), encoding="utf-8")
+    OmegaConf.save({"hydra": {"runtime": {"cwd": os.getcwd()}}}, folder / "config" / "hydra.yaml")
 
 
 def find_saved_config(folder: Path) -> Path | None:

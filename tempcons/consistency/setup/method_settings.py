@@ -8,7 +8,7 @@ from tempcons.base.settings.recipes import resolve_recipes
 from tempcons.base.settings.typed import build_dataclass
 from tempcons.consistency.edited_video import Domain
 from tempcons.consistency.settings import PHASES, RECIPE, Recipe, build_recipe
-from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.errors import WATCH_RECONSTRUCTION, ConfigError, check_number, near_names
 from tempcons.networks.training.logger_settings import parse_loggers
 from tempcons.networks.training.settings import TrainerConfig
 
@@ -29,7 +29,9 @@ class MethodSettings:
 
     def __post_init__(self) -> None:
         if self.phase not in PHASES:
-            raise ConfigError("config", f"phase = {self.phase!r}", near_names(self.phase, PHASES))
+            wants_inversion = self.phase.startswith(("inver", "recon", "none"))
+            remedy = WATCH_RECONSTRUCTION if wants_inversion else near_names(self.phase, PHASES)
+            raise ConfigError("config", f"phase = {self.phase!r}", remedy)
         if not 0 <= self.seed < 2**32:
             raise ConfigError("config", f"seed = {self.seed}", f"use a number from 0 to {2**32 - 1}")
         check_number("anchor_window", self.anchor_window, 2)

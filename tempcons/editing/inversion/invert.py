@@ -1,7 +1,6 @@
 """The cached stages of an inversion: W+ codes, and a generator that is fitted to the clip (Xu 2022, Section 3.1)."""
 
 import copy
-import logging
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import asdict, replace
@@ -11,7 +10,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from tempcons.base.frames import Frames, evenly_spaced
+from tempcons.base.frames import Frames
 from tempcons.editing.inversion.frame_data import frame_loader
 from tempcons.editing.inversion.joint_codes import Pass, project_clip, resume_draft
 from tempcons.editing.inversion.latents import Latents
@@ -27,10 +26,7 @@ from tempcons.networks.training.fit import fit
 from tempcons.networks.training.settings import steps_for
 from tempcons.networks.weights.stored import save_codes, save_generator, saved_codes, saved_generator
 
-log = logging.getLogger(__name__)
-
 BATCH = 8
-PSNR_FRAMES = 4  # frames on which the reconstruction is measured
 CODES_FILE = "codes.safetensors"
 
 Encode = Callable[[Frames], Tensor]  # aligned frames to codes (T, L, D)
@@ -120,14 +116,11 @@ def _fitted(
     """Cache a generator that is fitted to the frames, and the last row of its codes; the other rows don't change."""
     family = context.family
 
-    def make(folder: Path) -> dict[str, Any]:
+    def make(folder: Path) -> None:
         family.to_device()
         codes, generator = fit_copy(folder)
         save_codes(folder / "last_row.safetensors", codes[:, -1:])
         save_generator(folder / "generator.safetensors", generator, family.generator)
-        psnr = reconstruction_psnr(generator, codes, frames, family.device)
-        log.info("invert: the clip is reconstructed at %.2f dB PSNR", psnr)
-        return {"psnr_db": psnr}
 
     depends = {"codes": latents.codes, "frames": frames, "trainer": context.trainer.alone(), "seed": context.seed}
     depends |= settings | family.cache_key("networks", "perceptual")
@@ -163,15 +156,3 @@ def tune(latents: Latents, frames: Frames, config: PivotalConfig, context: Conte
     loader = frame_loader(latents.codes, frames, config.batch, seed)
     fit(module, loader, folder, context.trainer.alone(), "pivotal tuning", steps=steps, metric="psnr_db")
     return module.requires_grad_(False).generator.eval()
-
-
-@torch.no_grad()
-def reconstruction_psnr(generator: ImageGenerator, codes: Tensor, aligned: Frames, device: torch.device) -> float:
-    """Return the PSNR in dB over evenly spaced frames (of their mean squared error); moves the generator to the CPU."""
-    generator.to(device)
-    errors = []
-    for index in evenly_spaced(len(codes), PSNR_FRAMES):
-        image = generator.synthesis(codes[[index]].to(device)).clamp(-1, 1).cpu()
-        errors.append((image - aligned.images([index])).div(2).square().mean())
-    generator.to("cpu")
-    return float(-10 * torch.log10(torch.stack(errors).mean()))

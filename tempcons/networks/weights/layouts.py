@@ -16,9 +16,12 @@ GENERATOR, RAFT, MAPPER = "stylegan2", "raft", "styleclip-mapper"
 E4E, RESTYLE_PSP, RESTYLE_E4E = "e4e", "restyle-psp", "restyle-e4e"
 TRANSFORMER, CLIP, SIGLIP = "latent-transformer", "clip", "siglip-text"
 TRUNK, COMPONENTS, TENSOR = "image-features", "ganspace", "tensor"
+MOBILE_GENERATOR, RESULT = "mobilestylegan", "a run's result"
 # For each network, the name of a tensor that only it has.
 SIGNATURE_KEYS = {
     "conv1.conv.modulation.weight": GENERATOR,
+    "blocks.0.conv1.spatial": MOBILE_GENERATOR,
+    "codes.varies": RESULT,
     "latlayer1.weight": E4E,
     "feature_encoder.convnormrelu.0.weight": RAFT,
     "course_mapping.mapping.1.weight": MAPPER,

@@ -37,6 +37,9 @@ if TYPE_CHECKING:  # each loader imports its own network, so that a caller loads
     from tempcons.networks.stylegan2 import Generator
 
 MAX_NPZ_BYTES = 2 << 30  # unpacked; the largest supported network has about half of that
+USES_OF_RESULT = "give it as family.generator or as codes, or read its folder with tempcons.load"
+# The kinds of checkpoints that contain a StyleGAN2.
+WITH_GENERATOR = (layouts.GENERATOR, layouts.E4E, layouts.RESTYLE_PSP, layouts.RESTYLE_E4E, layouts.MAPPER)
 
 Network = TypeVar("Network", bound=nn.Module)
 
@@ -106,7 +109,8 @@ def open_checkpoint(path: Path, *kinds: str, size: int | None = None) -> Iterato
     with explain_read_errors(path):
         contents = recognise(read_file(path))
         if contents.kind not in kinds:
-            raise WeightsError("weights", f"holds {contents.kind}, not {' or '.join(kinds)}")
+            remedy = USES_OF_RESULT if contents.kind == layouts.RESULT else ""
+            raise WeightsError("weights", f"holds {contents.kind}, not {' or '.join(kinds)}", remedy)
         if size is not None and contents.resolution not in (None, size):
             raise WeightsError("weights", f"made for {contents.resolution} px, this run needs {size} px")
         with torch.device("meta"):
@@ -129,13 +133,17 @@ def build_generator(contents: Checkpoint) -> Generator:
 
 def load_generator(path: Path, size: int | None = None) -> LoadedGenerator:
     """Load StyleGAN2 for ``size`` px from any supported layout, including checkpoints of encoders and mappers."""
-    kinds = (layouts.GENERATOR, layouts.E4E, layouts.RESTYLE_PSP, layouts.RESTYLE_E4E, layouts.MAPPER)
-    with open_checkpoint(path, *kinds, size=size) as contents:
-        generator = build_generator(contents)
-        mean = contents.latent_avg
-        if mean is not None:  # stored once, or for each row of the codes
-            mean = mean.reshape(-1, generator.style_dim)[0].float()
-        return LoadedGenerator(generator, mean)
+    with open_checkpoint(path, *WITH_GENERATOR, size=size) as contents:
+        return generator_in(contents)
+
+
+def generator_in(contents: Checkpoint) -> LoadedGenerator:
+    """Build a checkpoint's StyleGAN2, and return it with its mean code."""
+    generator = build_generator(contents)
+    mean = contents.latent_avg
+    if mean is not None:  # stored once, or for each row of the codes
+        mean = mean.reshape(-1, generator.style_dim)[0].float()
+    return LoadedGenerator(generator, mean)
 
 
 def load_mobile_generator(path: Path, size: int) -> LoadedGenerator:

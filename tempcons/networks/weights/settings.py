@@ -4,6 +4,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from tempcons.base.runtime.run_folder import RESULT_FILE
 from tempcons.base.settings.components import Component
 from tempcons.base.settings.typed import convert_value
 from tempcons.errors import ConfigError, check_number, near_names
@@ -68,7 +69,7 @@ class FamilyConfig:
     """Settings of a family: a generator, and the flow networks that suit its images."""
 
     name: str  # selects the section of an edit's file, and the styles that fit
-    # the name of published weights, the path of a StyleGAN2 checkpoint, or a module; None if Python passes one
+    # the name of published weights, a checkpoint, a run's result, or a module; None if Python passes one
     generator: str | Component | None
     size: int | None  # side of the images in px; None: the generator's own, or for MobileStyleGAN by the device
     # The flow of the losses. L_eps needs a differentiable one.
@@ -83,6 +84,8 @@ class FamilyConfig:
     def __post_init__(self) -> None:
         if not isinstance(self.generator, str):
             return
+        if self.generator not in entries() and (result := Path(self.generator, RESULT_FILE)).expanduser().is_file():
+            raise ConfigError("config", f"family.generator: {self.generator} is a run's folder", f"give {result}")
         if self.generator not in entries() and not Path(self.generator).expanduser().is_file():
             finding = f"family.generator: no file and no weights called {self.generator!r}"
             raise ConfigError("config", finding, near_names(self.generator, SIZES))

@@ -1,6 +1,7 @@
 """The report of a run: videos, slices, metrics, a manifest, and an HTML page that shows them."""
 
 import json
+import shutil
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -31,6 +32,7 @@ from tempcons.run.metrics import delivered
 from tempcons.run.metrics.columns import columns_of, write_per_frame
 from tempcons.run.metrics.crops import metric_conditions
 from tempcons.run.metrics.full_frames import Metrics
+from tempcons.run.metrics.reconstruction import PICTURE, Reconstruction
 from tempcons.run.metrics.table import cells
 from tempcons.run.person import Person
 from tempcons.run.report.charts import CURVE_PARTS, build_chart, validation_charts
@@ -84,6 +86,7 @@ class Run:
     are_faces: bool = True  # the videos show aligned face crops; a user's own codes may show anything
     are_references: bool = False  # the videos hold reference frames, which aren't neighbours in the clip
     curve: Sequence[Mapping[str, float]] = ()  # the points of both phases' training curve
+    reconstruction: Reconstruction | None = None  # None if nothing was inverted
 
     @property
     def inversion(self) -> str | None:
@@ -113,8 +116,10 @@ class Run:
         ``e_warp_reduction`` is in percent of the direct edit's E_warp; for the delivered video, of the E_warp that it
         has without the phases.
         """
-        delivered = {FULL_KEYS.get(name, name): row for name, row in with_reduction(self.face).items()}
-        return logged_metrics(self.summaries, list(self.videos)[-1]) | by_logged_key(delivered)
+        others = {FULL_KEYS.get(name, name): row for name, row in with_reduction(self.face).items()}
+        if self.reconstruction:
+            others["reconstruction"] = self.reconstruction.metrics
+        return logged_metrics(self.summaries, list(self.videos)[-1]) | by_logged_key(others)
 
 
 def collect_report(config: Config, steps: StepResults, composited: Mapping[Path, Metrics], context: Context) -> Run:
@@ -132,6 +137,7 @@ def collect_report(config: Config, steps: StepResults, composited: Mapping[Path,
         masks={name: load_masks(phase.folder) for name, phase in steps.phases.items() if name != MOVED},
         full=composited,
         are_references=len(steps.edited.frame_ids) <= last - first,
+        reconstruction=steps.person.reconstruction,
     )
 
 
@@ -155,8 +161,8 @@ def write_report(folder: Path, run: Run, written: Mapping[str, Path] | None = No
     """Write videos, slices, ``metrics.json``, ``per_frame.csv``, ``manifest.json`` and ``report.html``.
 
     Returns:
-        The files by name: those in ``written``, one video per variant, "side_by_side" with all variants, "slices" and
-        "masks_PHASE".
+        The files by name: those in ``written``, one video per variant, "side_by_side" with all variants, "slices",
+        "reconstruction" and "masks_PHASE".
     """
     files = dict(written or {})
     settings = VideoSettings(run.fps)
@@ -169,6 +175,8 @@ def write_report(folder: Path, run: Run, written: Mapping[str, Path] | None = No
     for phase, masks in run.masks.items():
         files[f"masks_{phase}"] = folder / f"masks_{phase}.png"
         Image.fromarray(draw_masks(masks)).save(files[f"masks_{phase}"])
+    if run.reconstruction:
+        files["reconstruction"] = shutil.copyfile(run.reconstruction.picture, folder / PICTURE)
     write_per_frame(folder / "per_frame.csv", run.metrics)
     write_json(folder / "metrics.json", metrics_document(run))
     outputs = {name: path.name for name, path in files.items()}
@@ -179,11 +187,14 @@ def write_report(folder: Path, run: Run, written: Mapping[str, Path] | None = No
 
 
 def metrics_document(run: Run) -> dict[str, Any]:
-    """Return the contents of ``metrics.json``: summaries by variant, controls, full frames and conditions."""
+    """Return the contents of ``metrics.json``: summaries by variant, controls, full frames and so on."""
     summaries = run.summaries
     controls = {name: summaries.pop(name) for name in CONTROLS if name in summaries}
     full = {"full_frames": run.face} if run.full else {}
-    return {**summaries, "controls": controls, **full, "conditions": run.conditions}
+    document = {**summaries, "controls": controls, **full, "conditions": run.conditions}
+    if run.reconstruction:
+        document["reconstruction"] = run.reconstruction.metrics | {"is_poor": run.reconstruction.is_poor}
+    return document
 
 
 def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any]) -> str:
@@ -211,6 +222,8 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
         metrics_table=table(run.summaries, columns_of(run.summaries), "direct"),
         summary=summary_table(run.summaries, run.inversion),
         gain=describe_gain(run.summaries),
+        reconstruction=run.reconstruction,
+        reconstruction_url=run.reconstruction and data_url("image/png", run.reconstruction.picture.read_bytes()),
         curves=validation_charts(run.curve),
         plan=plan_table(run.settings.get(PLAN, {})),
         curve_parts=CURVE_PARTS,

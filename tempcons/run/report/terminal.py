@@ -22,6 +22,8 @@ def print_metrics(run: Run) -> None:
     is_gain_in_table = is_whole_table and MOVED not in rows  # its percentages compare with the direct edit
     if gain and not is_gain_in_table:
         print(gain)
+    if run.reconstruction:
+        print(run.reconstruction.describe())
     if run.are_references:
         print("The table compares a few reference frames. phase=both measures neighbouring frames.")
     if run.full:

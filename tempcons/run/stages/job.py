@@ -17,7 +17,7 @@ from tempcons.networks.training.run_log import RunLog
 from tempcons.run.config import Config
 from tempcons.run.metrics.identity import FaceNetwork, load_face_network
 from tempcons.run.planning.unused_settings import warn_of_unused_settings
-from tempcons.run.preflight import prepare_run, time_left
+from tempcons.run.preflight import check_invertible, prepare_run, time_left
 from tempcons.run.stages.style_size import family_for_styles
 from tempcons.run.stages.unused_recipe import warn_of_unused_recipe
 from tempcons.video.clip import read_clip
@@ -64,6 +64,7 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
     cache = Cache(Path(config.output.cache), dry_run=config.dry_run)
     source = read_clip(config.clip, cache)
     family = load_family(family_for_styles(config, device), device, config.inversion.encoder)
+    check_invertible(family, config)
     check_trainable(family.generator, config.phase, config.trainer)
     budget = config.composed["budget"].get("name")
     log.info("device: %s, generator: %d px, budget: %s", describe_device(device), family.size, budget)

@@ -10,11 +10,10 @@ from typing import Any
 from hydra.core.global_hydra import GlobalHydra
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.experimental.callback import Callback
-from omegaconf import DictConfig, flag_override
+from omegaconf import DictConfig
 
-from tempcons.base.settings.argument import key_value_pairs, setting_name
+from tempcons.base.settings.argument import setting_name
 from tempcons.base.settings.cli import report_errors
-from tempcons.base.settings.migration import renew
 from tempcons.base.settings.saved_run import load_saved_run
 from tempcons.errors import ConfigError, InputError
 from tempcons.run.sweep.launchers import check_devices, prepare_launcher
@@ -32,8 +31,13 @@ class SweepCallback(Callback):
 
     def on_multirun_start(self, config: DictConfig, **kwargs: Any) -> None:
         """Exit with an error if a plugin is missing, the grid has no jobs, or an objective or the devices are wrong."""
+        from tempcons.run.sweep.grid import expand_clips, renew_grid  # loads the video libraries
+
         with report_errors():
             renew_grid(config)
+            # This names the folder after the command as it was typed, so a clip that is added later joins the sweep.
+            folder = config.hydra.sweep.dir
+            expand_clips(config)
             require_plugin(config, "launcher", "cluster")
             require_plugin(config, "sweeper", "sweeps")
             check_devices(config, config.hydra)
@@ -43,7 +47,7 @@ class SweepCallback(Callback):
             else:
                 job_count = count_jobs(sweep_arguments(config.hydra.sweeper.params, config.hydra.overrides.task))
             prepare_launcher(config, job_count)
-        print(f"sweep: {config.hydra.sweep.dir}", flush=True)
+        print(f"sweep: {folder}", flush=True)
 
     def on_multirun_end(self, config: DictConfig, **kwargs: Any) -> None:
         """Print the sweep's table and its failed jobs, and write its page. Exit with 1 if work remains."""
@@ -79,13 +83,15 @@ class SweepCallback(Callback):
 
 def print_results(folder: Path, latest: set[str]) -> None:
     """Print the table of all finished jobs in a sweep's folder. ``latest`` names the jobs of this command."""
-    from tempcons.run.sweep.results import read_jobs, read_metrics
-    from tempcons.run.sweep.summary import terminal_text
+    from tempcons.run.sweep.results import metrics_of, read_jobs
+    from tempcons.run.sweep.summary import summarise, terminal_text
     from tempcons.run.sweep.tables import jobs_table
 
-    table = jobs_table(read_jobs(folder), read_metrics(folder))
+    jobs = read_jobs(folder)
+    table = jobs_table(jobs, metrics_of(jobs, folder))
     earlier = ", including jobs of earlier commands" if set(table.job) - latest else ""
-    text = terminal_text(table, shutil.get_terminal_size(fallback=(LOG_WIDTH, 0)).columns)
+    width = shutil.get_terminal_size(fallback=(LOG_WIDTH, 0)).columns
+    text = terminal_text(summarise(table, jobs), width)
     print(f"\nResults of the sweep {folder.name}{earlier}\n\n{text}\n", flush=True)
 
 
@@ -101,14 +107,6 @@ def print_best(config: DictConfig, trials: list[Path]) -> None:
 
     logged = {settings_of(trial): read_status(trial).get("metrics", {}) for trial in trials}
     print(*describe_best(config, logged), "", sep="\n", flush=True)
-
-
-def renew_grid(config: DictConfig) -> None:
-    """Translate the settings of earlier releases in the grid of an experiment's file, in place."""
-    grid = sweep_arguments(config.hydra.sweeper.get("params"), [])
-    if (renewed := renew(grid)) != grid:
-        with flag_override(config.hydra, "readonly", False):
-            config.hydra.sweeper.params = dict(key_value_pairs(renewed))
 
 
 def count_jobs(arguments: list[str]) -> int:

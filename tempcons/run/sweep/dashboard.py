@@ -23,14 +23,21 @@ BARS |= {
     f"reduction of {name} by the phases, in percent": [f"{comparison}/{error}_reduction" for comparison in COMPARISONS]
     for error, name in ERRORS.items()
 }
+BARS |= {f"{name.upper()} of the reconstruction": [f"reconstruction/{name}"] for name in ("psnr", "lpips")}
 MAX_RUNS = 1000  # a panel would show only the first ten
-MEDIA = ("side_by_side", "slices", "masks_phase1", "masks_phase2")
+# The setting in the logged config that names the option of a config group.
+GROUP_NAMES = {"clip": "clip.path", "edit": "edit.name", "family": "family.name", "inversion": "used.inversion"}
+MEDIA = ("side_by_side", "slices", "reconstruction", "masks_phase1", "masks_phase2")
 # Only runs with phase=full have these, and the video "full".
 DELIVERED = ("source/e_warp", "delivered_without_phases/e_warp", "delivered/e_warp")
 
 
-def make_workspace(entity: str, project: str, group: str | None) -> Any:
-    """Build an unsaved workspace with results, the curves of both phases, videos and images."""
+def make_workspace(entity: str, project: str, group: str | None, group_by: Sequence[str] = ()) -> Any:
+    """Build an unsaved workspace with results, the curves of both phases, videos and images.
+
+    Args:
+        group_by: settings such as "clip.path". The panels average the runs that agree in them.
+    """
     import wandb_workspaces.reports.v2 as wr
     import wandb_workspaces.workspaces as ws
 
@@ -58,7 +65,8 @@ def make_workspace(entity: str, project: str, group: str | None) -> Any:
     ]
     media = wr.MediaBrowser(media_keys=list(MEDIA), num_columns=2)
     sections.append(ws.Section(name="Videos and images", panels=[media], is_open=True))
-    runs = ws.RunsetSettings(filters=[ws.Metric("Group") == group] if group else [])
+    filters = [ws.Metric("Group") == group] if group else []
+    runs = ws.RunsetSettings(filters=filters, groupby=[ws.Config(GROUP_NAMES.get(name, name)) for name in group_by])
     name = f"tempcons: {group}" if group else "tempcons"
     settings = ws.WorkspaceSettings(max_runs=MAX_RUNS)
     return ws.Workspace(
@@ -66,7 +74,7 @@ def make_workspace(entity: str, project: str, group: str | None) -> Any:
     )
 
 
-def save(entity: str, project: str, group: str | None) -> str:
+def save(entity: str, project: str, group: str | None, group_by: Sequence[str] = ()) -> str:
     """Save the workspace on W&B, and return its URL.
 
     Raises:
@@ -81,6 +89,6 @@ def save(entity: str, project: str, group: str | None) -> str:
 
     try:
         wandb.Api()
-        return make_workspace(entity, project, group).save().url
+        return make_workspace(entity, project, group, group_by).save().url
     except (wandb.errors.UsageError, wandb.errors.CommError) as error:
         raise ConfigError("dashboard", f"W&B refused ({error})", "log in with wandb login") from error

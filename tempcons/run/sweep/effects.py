@@ -9,7 +9,7 @@ import numpy as np
 import pandas as pd
 
 from tempcons.run.sweep.results import METRIC_COLUMNS, PERCENTAGES
-from tempcons.run.sweep.seeds import swept_columns
+from tempcons.run.sweep.variants import swept_columns
 
 # Training amplifies rounding errors, so settings that differ only in these don't give equal metrics.
 # Smaller relative differences than this count as none.

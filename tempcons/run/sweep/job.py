@@ -36,6 +36,7 @@ from tempcons.run.sweep.search import Objectives, is_search, objective_names, se
 log = logging.getLogger(__name__)
 
 STATUS, METRICS = "status.json", "metrics.json"
+STATUS_FILES = (STATUS, *ENDS)
 
 
 def run_job(config: DictConfig, folder: Path) -> Objectives | None:
@@ -156,11 +157,17 @@ def code_key(config: DictConfig, folders: Sequence[Path]) -> str:
 def read_status(folder: Path) -> dict[str, Any]:
     """Read a job's status. ``state`` is "missing" if the job didn't end or its files are damaged."""
     try:
-        name = next((name for name in (STATUS, *ENDS) if (folder / name).exists()), STATUS)
+        name = next((name for name in STATUS_FILES if (folder / name).exists()), STATUS)
         status = json.loads((folder / name).read_text(encoding="utf-8"))
         status["state"] = ENDS.get(name) or status["state"]
-        if status["state"] == "done":
-            json.loads((folder / METRICS).read_text(encoding="utf-8"))["direct"]
-        return status
     except (OSError, ValueError, KeyError, TypeError):
         return {"state": "missing"}
+    return status if status["state"] != "done" or has_metrics(folder) else {"state": "missing"}
+
+
+def has_metrics(folder: Path) -> bool:
+    """Return whether a run's folder has an undamaged ``metrics.json``."""
+    try:
+        return "direct" in json.loads((folder / METRICS).read_text(encoding="utf-8"))
+    except (OSError, ValueError, TypeError):
+        return False

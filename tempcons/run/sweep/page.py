@@ -5,6 +5,7 @@ from collections.abc import Callable
 from functools import partial
 from math import inf
 from pathlib import Path
+from urllib.parse import quote
 
 import pandas as pd
 from matplotlib import style
@@ -13,51 +14,62 @@ from matplotlib.figure import Figure
 
 from tempcons.consistency.stage_names import SOURCE
 from tempcons.run.report.page import Video, data_url, templates, title_of
+from tempcons.run.sweep.folders import Folders, is_sweep, root_of
 from tempcons.run.sweep.plot import ERROR_BARS, ERRORS, escape_math, plot_differences, plot_settings, plot_training
-from tempcons.run.sweep.results import command_line, count_states, describe_job, read_curves, read_jobs, read_metrics
-from tempcons.run.sweep.seeds import Variant, group_seeds, has_spread, swept_columns
+from tempcons.run.sweep.results import command_line, count_states, describe_job, metrics_of, read_curves, read_jobs
 from tempcons.run.sweep.summary import summarise
-from tempcons.run.sweep.tables import jobs_table
+from tempcons.run.sweep.tables import group_means, jobs_table
+from tempcons.run.sweep.variants import Variant, group_jobs, has_spread, swept_columns
 
 # Below this fraction of the direct edit's sharpness, a low e_warp is attributed to blur.
 MIN_SHARPNESS = 0.9
 MAX_VIDEOS = 24
+POINT = ["edit", "clip", "phase", "settings", "method", "is_result"]  # the rows of one point agree in these
 STYLES = ("default", "dark_background")
 MARKERS = "x+*dsv^<>ph"
 
 
-def write_sweep_page(folder: Path) -> Path:
+def write_sweep_page(folder: Folders) -> Path:
     """Write ``DIR/report.html``, a self-contained page like a run's report.
 
+    Args:
+        folder: as for :func:`tempcons.read_jobs`. Several runs get their page in the folder that holds them all.
+
     Raises:
-        InputError: ``folder`` has no sweep, or no job is finished.
+        InputError: ``folder`` has no jobs, or no job is finished.
 
     Example:
         >>> import tempcons
-        >>> from pathlib import Path
-        >>> tempcons.write_sweep_page(Path("outputs/sweeps/NAME"))  # doctest: +SKIP
+        >>> tempcons.write_sweep_page("outputs/sweeps/NAME")  # doctest: +SKIP
     """
     jobs = read_jobs(folder)
-    metrics = read_metrics(folder)
+    root = root_of(folder)
+    metrics = metrics_of(jobs, root)
     table = jobs_table(jobs, metrics)
-    variants = group_seeds(table)
-    results, *comparisons = summarise(table)
-    videos = read_videos(folder, jobs, metrics[metrics.is_result], variants)
+    variants = group_jobs(table)
+    unit = variants[0].unit
+    results, *comparisons = summarise(table, jobs)
+    videos = read_videos(root, jobs, metrics[metrics.is_result], variants)
     labels = {job: variant.label for variant in variants for job in variant.jobs}
+    metrics = metrics[metrics.job.isin(labels)]
     metrics = metrics.assign(settings=metrics.job.map(labels))  # so that the points have the numbers of the rows
-    training = partial(plot_training, read_curves(folder, jobs), jobs=labels)
+    points = _pooled_clips(metrics) if unit == "clip" else metrics
+    training = partial(plot_training, read_curves(root, jobs.loc[list(labels)]), jobs=labels)
     html = templates.get_template("sweep.html").render(
-        title=f"Sweep {folder.resolve().name}",
+        title=f"{'Sweep' if is_sweep(folder) else 'Runs in'} {root.resolve().name}",
         subtitle=count_states(jobs),
         clock=videos[0] if videos else None,
-        pareto=[plot_url(metrics, name) for name in STYLES],
+        pareto=[plot_url(points, name) for name in STYLES],
         by_setting=[plot_url(table, name, plot_settings) for name in STYLES if swept_columns(table)],
         training=[plot_url(metrics, name, training) for name in STYLES],
         sharp=MIN_SHARPNESS,
         results=results,
         comparisons=comparisons,
         differences=[plot_url(table, name, plot_differences) for name in STYLES if comparisons],
-        error_bars=ERROR_BARS if has_spread(variants) else "",
+        unit=unit,
+        each_clip=summarise(table, each_clip=True)[0] if unit == "clip" else None,
+        links={_report_url(job): describe_job(jobs.loc[job]) for job in table.job},
+        error_bars=ERROR_BARS.format(unit=unit) if has_spread(variants) else "",
         has_lai=table.e_warp_lai2018.notna().any(),
         unfinished=[
             f"{job.state}: {describe_job(job)} {job.error}" for _, job in jobs[jobs.state != "done"].iterrows()
@@ -65,9 +77,19 @@ def write_sweep_page(folder: Path) -> Path:
         videos=videos,
         command=command_line(folder),
     )
-    path = folder / "report.html"
+    path = root / "report.html"
     path.write_text(html, encoding="utf-8")
     return path
+
+
+def _report_url(job: str) -> str:
+    return f"{quote(job)}/report.html"
+
+
+def _pooled_clips(metrics: pd.DataFrame) -> pd.DataFrame:
+    """Average each clip's seeds, and give all clips one name, so that :func:`draw_pareto` draws their mean."""
+    clips = group_means(metrics, POINT)
+    return clips.assign(clip=f"{clips['clip'].nunique()} clips")
 
 
 def draw_pareto(metrics: pd.DataFrame) -> Figure:
@@ -77,13 +99,12 @@ def draw_pareto(metrics: pd.DataFrame) -> Figure:
 
     Example:
         >>> import tempcons
-        >>> from pathlib import Path
-        >>> metrics = tempcons.read_metrics(Path("outputs/sweeps/NAME"))  # doctest: +SKIP
+        >>> metrics = tempcons.read_metrics("outputs/sweeps/NAME")  # doctest: +SKIP
         >>> tempcons.draw_pareto(metrics).savefig("pareto.png")  # doctest: +SKIP
     """
     errors = [error for error in ERRORS if error in metrics and metrics[error].notna().any()] or ["e_warp"]
     figure = Figure(figsize=(2 + 6 * len(errors), 5), layout="constrained")
-    by_seed = metrics.groupby(["edit", "clip", "phase", "settings", "method", "is_result"], sort=False, dropna=False)
+    by_seed = metrics.groupby(POINT, sort=False, dropna=False)
     values = by_seed[[*errors, "distance", "sharpness"]]
     points = pd.concat([values.mean(), values.std().fillna(0).add_suffix("_std")], axis=1).reset_index()
     for axes, error in zip(figure.subplots(1, len(errors), squeeze=False)[0], errors, strict=True):
@@ -129,7 +150,7 @@ def plot_url(metrics: pd.DataFrame, style_name: str, draw: Callable[[pd.DataFram
 
 
 def read_videos(folder: Path, jobs: pd.DataFrame, results: pd.DataFrame, variants: list[Variant]) -> list[Video]:
-    """Read the first job's direct edit and each job's result, beginning with the first seed of every variant.
+    """Read the first job's direct edit and each job's result, beginning with the first job of every variant.
 
     Videos whose length differs from the first one's are left out, because they can't play in sync with it.
     """
@@ -142,5 +163,5 @@ def read_videos(folder: Path, jobs: pd.DataFrame, results: pd.DataFrame, variant
     for _, number, job in ordered[:MAX_VIDEOS]:
         if (path := folder / job / f"{methods[job]}.mp4").exists():
             title = f"{number}: {describe_job(jobs.loc[job])}"
-            videos.append(Video.read(path, name=job, title=title, link=f"{job}/report.html"))
+            videos.append(Video.read(path, name=job, title=title, link=_report_url(job)))
     return [video for video in videos if len(video.info) == len(videos[0].info)]

@@ -12,9 +12,17 @@ from matplotlib.lines import Line2D
 from matplotlib.ticker import PercentFormatter
 
 from tempcons.errors import InputError
-from tempcons.run.sweep import seeds
 from tempcons.run.sweep.results import CHANGES
 from tempcons.run.sweep.tables import measured_columns
+from tempcons.run.sweep.variants import (
+    COMPARED,
+    ONE_SEED,
+    Variant,
+    compare_variants,
+    group_jobs,
+    has_spread,
+    swept_columns,
+)
 
 ERRORS = {"e_warp": "E_warp", "e_warp_lai2018": "E_lai"}
 PANELS = {
@@ -38,7 +46,7 @@ CURVES = {
 # Jobs of releases without validation have these curves instead, which aren't on the scale of the table.
 ESTIMATES = {"estimate/e_warp": "E_warp, estimated on two pairs", "estimate/lpips": "LPIPS, a low estimate"}
 STAGES = {"direct": "direct edit", "phase1": "phase 1", "phase2": "phase 2", "moved": "motion"}
-ERROR_BARS = "The bars show the mean ± the standard deviation over the seeds."
+ERROR_BARS = "The bars show the mean ± the standard deviation over the {unit}s."
 MAX_LEGEND = 12  # a plot with more lines than this has no legend
 COLUMNS = 4  # small panels in a row
 MARKERS = "os^DvPX*"  # These tell the first setting's values apart. Further values are written beside their points.
@@ -48,8 +56,8 @@ DODGE = 0.15  # The points of one value are spread over this width, so that thei
 def plot_settings(table: pd.DataFrame) -> Figure:
     """Plot each metric against the first swept setting, with one line per combination of the other settings.
 
-    The panels on the left show the warping errors against LPIPS along the same lines. Seeds become error bars, and the
-    lines of a sweep with one seed are dotted.
+    The panels on the left show the warping errors against LPIPS along the same lines. Clips or seeds become error bars,
+    and lines without these are dotted.
 
     Args:
         table: the result of :func:`~tempcons.run.sweep.tables.jobs_table`.
@@ -57,23 +65,24 @@ def plot_settings(table: pd.DataFrame) -> Figure:
     Raises:
         InputError: no setting differs between the jobs.
     """
-    if not seeds.swept_columns(table):
+    if not swept_columns(table):
         raise InputError("sweep", "no setting differs between the jobs", "sweep one, such as lambda_r=50,100,200")
-    variants = seeds.group_seeds(table)
-    has_spread = seeds.has_spread(variants)
-    first, *others = list(variants[0].settings) or ["seed"]
-    ticks = {variant: escape_math(variant.settings.get(first, "all seeds")) for variant in variants}
+    variants = group_jobs(table)
+    has_bars = has_spread(variants)
+    unit = variants[0].unit
+    first, *others = list(variants[0].settings) or [unit]
+    ticks = {variant: escape_math(variant.settings.get(first, f"all {unit}s")) for variant in variants}
     values = list(dict.fromkeys(ticks.values()))
     markers = dict(zip(values, MARKERS, strict=False))
-    lines: dict[str, list[seeds.Variant]] = {}
+    lines: dict[str, list[Variant]] = {}
     for variant in sorted(variants, key=lambda variant: values.index(ticks[variant])):
         lines.setdefault(" ".join(f"{name}={variant.settings[name]}" for name in others), []).append(variant)
 
     figure, panels, trade_offs = _settings_axes(table, first, values)
     for index, (label, line) in enumerate(lines.items()):
         colour = f"C{index}"
-        shift = has_spread * DODGE * ((index + 0.5) / len(lines) - 0.5)
-        style: dict[str, Any] = {"fmt": "o-" if has_spread else "o:", "color": colour, "label": escape_math(label)}
+        shift = has_bars * DODGE * ((index + 0.5) / len(lines) - 0.5)
+        style: dict[str, Any] = {"fmt": "o-" if has_bars else "o:", "color": colour, "label": escape_math(label)}
         mean = pd.DataFrame([variant.metrics.mean() for variant in line])
         std = pd.DataFrame([variant.metrics.std() for variant in line]).fillna(0)
         positions = [values.index(ticks[variant]) + shift for variant in line]
@@ -92,7 +101,8 @@ def plot_settings(table: pd.DataFrame) -> Figure:
         axes.legend(handles, list(markers), fontsize="small")
     if 1 < len(lines) <= MAX_LEGEND:
         figure.legend(handles=figure.axes[0].containers, loc="outside lower center", ncols=COLUMNS)
-    figure.suptitle(f"{ERROR_BARS} Each small dot is one seed." if has_spread else seeds.ONE_SEED, fontsize="medium")
+    caption = f"{ERROR_BARS.format(unit=unit)} Each small dot is one {unit}."
+    figure.suptitle(caption if has_bars else ONE_SEED, fontsize="medium")
     return figure
 
 
@@ -125,9 +135,9 @@ def _settings_axes(
 
 
 def plot_differences(table: pd.DataFrame) -> Figure:
-    """Plot each variant's differences from its reference: a dot for each seed, and their mean and deviation."""
-    comparisons = seeds.compare_variants(seeds.group_seeds(table))
-    metrics = measured_columns(table[list(seeds.COMPARED)])
+    """Plot each variant's differences from its reference: a dot for each clip or seed, and their mean and deviation."""
+    comparisons = compare_variants(group_jobs(table))
+    metrics = measured_columns(table[list(COMPARED)])
     figure = Figure(figsize=(14, min(1.4 + 0.35 * len(comparisons), 30)), layout="constrained")
     panels = figure.subplots(1, len(metrics), sharey=True, squeeze=False)[0]
     for axes, metric in zip(panels, metrics, strict=True):
@@ -150,8 +160,8 @@ def plot_training(curves: Mapping[str, pd.DataFrame], metrics: pd.DataFrame, job
 
     Args:
         curves, metrics: from :mod:`tempcons.run.sweep.results`.
-        jobs: each job's label, by its folder's name. Jobs with the same label share a line, which is their mean, and a
-            band of one standard deviation.
+        jobs: each job's label, by its folder's name. The jobs of one label and clip share a line, which is their mean,
+            and a band of one standard deviation. Clips have their own lines, because their steps differ.
     """
     titles = {metric: f"{name}, measured" for metric, name in ERRORS.items()} | ESTIMATES | CURVES
     points = _training_points(curves, metrics)
@@ -159,10 +169,11 @@ def plot_training(curves: Mapping[str, pd.DataFrame], metrics: pd.DataFrame, job
     rows = ceil(len(keys) / COLUMNS)
     figure = Figure(figsize=(14, 1 + 3.2 * rows), layout="constrained")
     labels = list(dict.fromkeys(points.job.map(jobs)))
+    points["clip"] = points.job.map(metrics.groupby("job")["clip"].first())
     for number, key in enumerate(keys, 1):
         axes = figure.add_subplot(rows, ceil(len(keys) / rows), number, title=titles[key])
         logged = points.dropna(subset=key)
-        for (label, _), phase in logged.groupby([logged.job.map(jobs), "train/phase"], sort=False):
+        for (label, *_), phase in logged.groupby([logged.job.map(jobs), "clip", "train/phase"], sort=False):
             # Several points of one job at the same step are kept apart.
             values = phase.groupby(["step", phase.groupby(["job", "step"]).cumcount()])[key]
             mean = values.mean()
@@ -177,8 +188,9 @@ def plot_training(curves: Mapping[str, pd.DataFrame], metrics: pd.DataFrame, job
             axes.set(xlabel="step, through both phases", yscale="symlog" if key == "train/loss" else "linear")
         if key.rpartition("/")[2] in ERRORS:
             axes.ticklabel_format(axis="y", scilimits=(-4, -4))
-    if 1 < len(figure.axes[0].lines) <= MAX_LEGEND:
-        figure.legend(handles=list(figure.axes[0].lines), loc="outside lower center", ncols=COLUMNS)
+    lines = {line.get_color(): line for line in figure.axes[0].lines}
+    if 1 < len(lines) <= MAX_LEGEND:
+        figure.legend(handles=list(lines.values()), loc="outside lower center", ncols=COLUMNS)
     return figure
 
 

@@ -5,6 +5,7 @@ the saved overrides are applied to today's files, and each value that then diffe
 """
 
 import json
+import os
 import re
 import shlex
 import sys
@@ -15,7 +16,7 @@ from typing import Any
 from hydra.core.override_parser.types import Quote, QuotedString
 from omegaconf import OmegaConf
 
-from tempcons.base.settings.argument import setting_name
+from tempcons.base.settings.argument import Argument, setting_name
 from tempcons.base.settings.cli import SWEEP_FLAGS, compose_overrides
 from tempcons.base.settings.components import TARGET
 from tempcons.base.settings.folders import CONF
@@ -23,7 +24,7 @@ from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.migration import is_gone, renew, with_current_targets
 from tempcons.base.settings.old_names import CHOICES, FORMER_DEFAULTS, INVERSIONS, NOT_RESTORED, SINCE_MOBILE_PTI
 from tempcons.base.settings.per_person import SHARED
-from tempcons.base.settings.quoting import FILES, quoted
+from tempcons.base.settings.quoting import FILES, override_values, quoted
 from tempcons.base.settings.saved_run import SavedRun, find_saved_config, load_saved_run
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import expand_arguments
@@ -32,6 +33,7 @@ from tempcons.run.nested_settings import flattened, format_value
 from tempcons.run.sweep.names import NOT_IN_KEY, swept_settings
 from tempcons.run.sweep.saved_code import check_search_path, check_targets
 
+CACHE = "output.cache"
 FOLDER_FLAG = re.compile(r"(?P<flag>--config-path|-cp|--config-dir|-cd)(=(?P<folder>.*))?")
 STEPS = re.compile(r"((?:compare\.)?phase[12])\.steps\b")
 # They suit any edit, so they stay when another one is chosen.
@@ -87,7 +89,7 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
         typed = [argument for argument in typed if argument != "edit=words"]  # another text for the same edit
     changed = [setting_name(argument) for argument in typed]
 
-    overrides = renew(_overrides_that_ran(saved))
+    overrides = [_with_moved_files(override, saved) for override in renew(_overrides_that_ran(saved))]
     before = _first_job(overrides, saved)
     if choices := _changed_choices(saved, overrides, before["hydra"]["runtime"]["choices"]):
         overrides = [*choices, *overrides]
@@ -102,6 +104,8 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     restored = [override for override in restored if not override.endswith(FORMER_DEFAULTS)]
     restored = renew(_without([*restored, *_moved_files(saved)], skipped))
     restored += _as_upper_limits(restored, changed)
+    if not {"output", CACHE} & set(changed):
+        restored += _saved_cache(saved, after["output"]["cache"])
     kept = [override for override in kept if setting_name(override) not in map(setting_name, restored)]
     # Without a name, a changed sweep gets a folder of its own.
     unnamed = ["sweep.name=null"] if after["sweep"]["name"] and "sweep.name" not in map(setting_name, typed) else []
@@ -178,12 +182,42 @@ def _differences(wanted: dict[str, Any], actual: dict[str, Any], prefix: str = "
 
 def _moved_files(saved: SavedRun) -> Iterator[str]:
     """Yield absolute paths for the files that were given relative to another working directory."""
-    directory = Path(saved.runtime.get("cwd", Path.cwd()))
     values = flattened(saved.values)
     for name in FILES:
-        path = str(values.get(name) or "")
-        if path and directory != Path.cwd() and not Path(path).is_absolute() and (directory / path).exists():
-            yield f"++{name}={quoted(str(directory / path))}"
+        if path := _moved_path(values.get(name), saved):
+            yield f"++{name}={quoted(path)}"
+
+
+def _with_moved_files(override: str, saved: SavedRun) -> str:
+    """Like :func:`_moved_files`, for an override that sweeps files."""
+    argument = Argument.parse(override)
+    if argument.name not in FILES or not swept_settings([override]):
+        return override
+    values = override_values(override)
+    paths = [_moved_path(value, saved) or value for value in values]
+    return override if paths == values else f"{argument.key}={','.join(map(_format_scalar, paths))}"
+
+
+def _moved_path(path: Any, saved: SavedRun) -> str | None:
+    """Return the absolute path of what the run found relative to another working directory, or else None."""
+    directory = Path(saved.runtime.get("cwd", Path.cwd()))
+    if not path or directory == Path.cwd() or os.path.isabs(str(path)):
+        return None
+    return str(directory / str(path)) if os.path.exists(directory / str(path)) else None
+
+
+def _saved_cache(saved: SavedRun, today: str) -> list[str]:
+    """Return the override that uses the run's cache, unless it is that of ``today``. Say so if it is gone."""
+    cache = str(flattened(saved.values).get(CACHE, today))
+    if "${" in cache:  # it follows other settings, or the environment
+        return []
+    path = Path(saved.runtime.get("cwd", Path.cwd()), cache)
+    if path == Path(str(today)).absolute():
+        return []
+    if os.access(path, os.W_OK):
+        return [f"{CACHE}={quoted(str(path))}"]
+    print(f"the run's cache {path} is gone or read-only, so {today} is used; {CACHE} names another", file=sys.stderr)
+    return []
 
 
 def _without(overrides: Iterable[str], names: Sequence[str]) -> list[str]:

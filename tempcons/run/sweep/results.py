@@ -1,16 +1,15 @@
-"""Reads a sweep's folder into pandas tables: its jobs, and the metrics of the finished ones."""
+"""Reads a sweep, or any single runs, into pandas tables: the jobs, and the metrics of the finished ones."""
 
 import json
 import re
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pandas as pd
 from omegaconf import DictConfig, OmegaConf
 
-from tempcons.base.settings.argument import Argument
 from tempcons.base.settings.help import program
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.old_names import OUT_OF_DOMAIN_KINDS
@@ -18,9 +17,11 @@ from tempcons.base.settings.saved_run import SWEEP_FILE, load_saved_run, read_sa
 from tempcons.consistency.stage_names import COMPARISONS, MOVED, STAGES, compared_videos
 from tempcons.errors import InputError
 from tempcons.networks.training.logger_settings import CURVES_FILE
-from tempcons.run.nested_settings import flattened, format_value
+from tempcons.run.sweep.clips import clip_columns
+from tempcons.run.sweep.folders import Folders, as_paths, find_runs, is_sweep, root_of, run_status
 from tempcons.run.sweep.job import METRICS, read_status
-from tempcons.run.sweep.names import NOT_IN_KEY, started_jobs
+from tempcons.run.sweep.names import started_jobs
+from tempcons.run.sweep.run_settings import affects_result, differing_settings, typed_values, used_settings, used_values
 
 # e_warp_2: e_warp with a flow network not used in training.
 # distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
@@ -29,16 +30,21 @@ METRIC_COLUMNS += ["followed", "blinks", "e_warp_lai2018", "change_lai2018", "co
 # The relative changes of e_warp by the phases alone.
 GAINS: list[str] = [f"change_{comparison}" for comparison in COMPARISONS]
 METRIC_COLUMNS += ["code_distance", "codes_at_alpha", *GAINS]
+RECONSTRUCTION = ["reconstruction_psnr", "reconstruction_lpips"]
+METRIC_COLUMNS += [*RECONSTRUCTION, "reconstruction_is_poor"]
 CHANGES = {"change": "e_warp", "change_lai2018": "e_warp_lai2018"}  # relative changes from the direct edit
 PERCENTAGES = [*CHANGES, *GAINS]
 # Swept settings that tables average over, or have a column for.
-SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed", "clip.path"]
+SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed"]
 
 
-def read_jobs(folder: Path, latest: bool = False, metrics: bool = False, experiment: str | None = None) -> pd.DataFrame:
+def read_jobs(
+    folder: Folders, latest: bool = False, metrics: bool = False, experiment: str | None = None
+) -> pd.DataFrame:
     """Return a sweep's jobs, indexed by folder name. Jobs that were never started have the index "".
 
     Args:
+        folder: a sweep, a folder of single runs, or a list of any runs and such folders. Each run counts as a job.
         latest: return only the jobs of the latest command, if its sweeper plans them in advance.
         metrics: add the ``METRIC_COLUMNS`` of each job's result. They are NaN for an unfinished job.
         experiment: return only the jobs of this experiment, if there are any. Several experiments may share a folder.
@@ -47,14 +53,30 @@ def read_jobs(folder: Path, latest: bool = False, metrics: bool = False, experim
         ``state`` ("done", "failed", "skipped" or "missing"), ``error``, and every setting that differs between jobs.
 
     Raises:
-        InputError: no sweep in ``folder``; with ``metrics``, also if no job is finished.
+        InputError: no jobs in ``folder``; with ``metrics``, also if no job is finished.
 
     Example:
         >>> import tempcons
-        >>> from pathlib import Path
-        >>> jobs = tempcons.read_jobs(Path("outputs/sweeps/NAME"))  # doctest: +SKIP
+        >>> jobs = tempcons.read_jobs("outputs/sweeps/NAME")  # doctest: +SKIP
         >>> jobs[jobs.state == "failed"].error  # doctest: +SKIP
     """
+    jobs = _sweep_jobs(root_of(folder), latest, experiment) if is_sweep(folder) else _single_runs(folder)
+    if not metrics:
+        return jobs
+    return jobs.join(metrics_of(jobs, root_of(folder)).query("is_result").set_index("job")[METRIC_COLUMNS])
+
+
+def _single_runs(folders: Folders) -> pd.DataFrame:
+    """Return :func:`read_jobs` for runs that no single sweep has made."""
+    root = root_of(folders)
+    statuses = {run: run_status(run) for run in find_runs(folders)}
+    jobs = pd.DataFrame(statuses.values(), index=list(statuses)).reindex(columns=["state", "error"]).astype(object)
+    jobs = jobs.fillna("").join(differing_settings(jobs.state == "done"))
+    return jobs.rename(index=lambda run: run.relative_to(root).as_posix()).rename_axis("job")
+
+
+def _sweep_jobs(folder: Path, latest: bool, experiment: str | None) -> pd.DataFrame:
+    """Return :func:`read_jobs` for the folder of one sweep."""
     started = started_jobs(folder)
     rows = []
     planned = planned_jobs(folder)
@@ -62,36 +84,19 @@ def read_jobs(folder: Path, latest: bool = False, metrics: bool = False, experim
         run = started.get(overrides)
         status = read_status(run) if run else {"state": "missing"}
         row = {"job": run.name if run else "", "state": status["state"], "error": status.get("error", "")}
-        rows.append(row | {argument.name: argument.value for argument in map(Argument.parse, overrides)})
+        rows.append(row | typed_values(overrides))
     if not rows:
         raise InputError("sweep", f"no jobs in {folder}", "give the folder that a sweep printed at its start")
     own = [row for row in rows if experiment in re.findall(r"\w+", row.get("experiment", ""))]
     jobs = pd.DataFrame(own or rows).set_index("job")
-    relevant = [name for name in jobs.columns[2:] if re.split("[./]", name)[0] not in NOT_IN_KEY]
+    relevant = filter(affects_result, jobs.columns[2:])
     swept = [name for name in relevant if jobs[name].nunique(dropna=False) > 1]
     jobs = jobs[["state", "error", *swept]].copy()
     for name, job in jobs[jobs.state == "done"].iterrows():
         if omitted := list(job.index[job.isna()]):  # another command in the same folder has set these
-            jobs.loc[str(name), omitted] = used_values(folder / str(name), omitted)
-    if not metrics:
-        return jobs
-    return jobs.join(read_metrics(folder, experiment).query("is_result").set_index("job")[METRIC_COLUMNS])
-
-
-def used_values(run: Path, names: Sequence[str]) -> list[str | None]:
-    """Return the values that some settings or groups had in a finished job, as texts; None for one that it lacks."""
-    values = flattened(used_settings(run)) | load_saved_run(run).runtime.get("choices", {})
-    return [format_value(values[name], _as_typed) if name in values else None for name in names]
-
-
-def used_settings(run: Path) -> dict[str, Any]:
-    """Return the settings in a job's manifest. Unlike its saved config, they include what the run has chosen."""
-    manifest = run / "manifest.json"
-    return json.loads(manifest.read_bytes()).get("settings", {}) if manifest.exists() else {}
-
-
-def _as_typed(value: Any) -> str:
-    return value if isinstance(value, str) else json.dumps(value).removesuffix(".0")
+            used = used_values(folder / str(name))
+            jobs.loc[str(name), omitted] = [used.get(setting) for setting in omitted]
+    return jobs
 
 
 def read_command(folder: Path) -> Any:
@@ -109,9 +114,11 @@ def planned_jobs(folder: Path) -> list[tuple[str, ...]]:
     return expand_jobs(saved.overrides, saved.search_path)
 
 
-def command_line(folder: Path) -> str:
-    """Return the command that runs the sweep."""
-    command = read_command(folder)
+def command_line(folder: Folders) -> str:
+    """Return the command that runs the sweep, or for single runs the one that prints their table."""
+    if not is_sweep(folder):
+        return f"{program()} sweep table {shlex.join(map(str, as_paths(folder)))}"
+    command = read_command(root_of(folder))
     arguments: Any = OmegaConf.to_container(command.overrides.task) if command else []  # as typed, unresolved
     # Hydra lists its own settings apart from the task's. Of these, only the user's folders decide what runs.
     sources = command.runtime.get("config_sources", []) if command else []
@@ -138,44 +145,59 @@ def describe_job(job: pd.Series) -> str:
     return " ".join(f"{name}={value}" for name, value in settings.items())
 
 
-def read_metrics(folder: Path, experiment: str | None = None) -> pd.DataFrame:
-    """Return the metrics of every method in every finished job; see :func:`read_jobs` for ``experiment``.
+def read_metrics(folder: Folders, experiment: str | None = None) -> pd.DataFrame:
+    """Return the metrics of every method in every finished job; see :func:`read_jobs` for the arguments.
 
     Returns:
         ``job``, ``edit``, ``domain``, ``phase``, ``clip``, ``seed`` and ``settings`` (the other swept settings);
         ``method`` (a key of metrics.json) and ``is_result``, true for the run's final video; ``METRIC_COLUMNS``.
 
     Raises:
-        InputError: no sweep in ``folder``, or nothing finished.
+        InputError: no jobs in ``folder``, or nothing finished.
 
     Example:
         >>> import tempcons
-        >>> from pathlib import Path
-        >>> metrics = tempcons.read_metrics(Path("outputs/sweeps/NAME"))  # doctest: +SKIP
+        >>> metrics = tempcons.read_metrics("outputs/sweeps/NAME")  # doctest: +SKIP
         >>> metrics[metrics.is_result].groupby("settings").e_warp.mean()  # doctest: +SKIP
     """
-    jobs = read_jobs(folder, experiment=experiment)
-    done = jobs[jobs.state == "done"].drop(columns=SETTINGS_WITH_COLUMNS, errors="ignore")
+    return metrics_of(read_jobs(folder, experiment=experiment), root_of(folder))
+
+
+def metrics_of(jobs: pd.DataFrame, root: Path) -> pd.DataFrame:
+    """Return :func:`read_metrics`, given :func:`read_jobs` and the folder that its names are relative to."""
+    done = jobs[jobs.state == "done"]
     if all(jobs.state == "skipped"):
         raise InputError("sweep", "all jobs were skipped", "choose another edit, or register the missing weights")
     if done.empty:
-        raise InputError("sweep", f"none of {len(jobs)} jobs is finished", "run the same command again")
-    runs = ((folder / str(name), describe_job(job)) for name, job in done.iterrows())
-    metrics = pd.DataFrame([row for run, settings in runs for row in job_rows(run, settings)])
+        remedy = "run the same command again. Photos and drafts have no metrics, so they count as unfinished"
+        raise InputError("sweep", f"none of {len(jobs)} jobs is finished", remedy)
+    of_clips = clip_columns(done)
+    rows: list[dict[str, Any]] = []
+    for name, job in done.iterrows():
+        settings = describe_job(job.drop([*SETTINGS_WITH_COLUMNS, *of_clips], errors="ignore"))
+        rows += job_rows(root, str(name), settings)
+    metrics = pd.DataFrame(rows)
+    # Runs in different working directories name the same clip by different paths.
+    if of_clips:
+        metrics["clip"] = metrics.job.map(done[of_clips[0]]).fillna(metrics["clip"])
+    elif not is_sweep(root) and "codes" not in done:
+        metrics["clip"] = metrics["clip"].iloc[0]
     metrics[METRIC_COLUMNS] = metrics[METRIC_COLUMNS].astype(float)  # unmeasured values are None, and become NaN
     direct = metrics[metrics.method == "direct"].set_index("job")
     return metrics.assign(**{name: metrics[key] / metrics.job.map(direct[key]) - 1 for name, key in CHANGES.items()})
 
 
-def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
+def job_rows(root: Path, job: str, settings: str) -> Iterator[dict[str, Any]]:
     """Yield one row of :func:`read_metrics` for each method in a job's ``metrics.json``."""
-    config = read_saved_settings(run / "config" / "config.yaml")
+    run = root / job
+    saved = run / "config" / "config.yaml"  # a result that was saved from Python may lack it
+    config = read_saved_settings(saved) if saved.exists() else OmegaConf.create(used_settings(run))
     job_info = {
-        "job": run.name,
-        "edit": config.edit.name,
+        "job": job,
+        "edit": OmegaConf.select(config, "edit.name", default="codes"),
         "domain": job_domain(run, config),
         "phase": config.phase,
-        "clip": config.clip.path,
+        "clip": str(OmegaConf.select(config, "clip.path", default="")),
         "seed": config.seed,
         "settings": settings,
     }
@@ -183,11 +205,12 @@ def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
         job_info |= {"edit": Path(codes).stem, "clip": codes}
     document = json.loads((run / METRICS).read_text(encoding="utf-8"))
     methods = {**document, **document.get("controls", {})}
+    reconstruction = {f"reconstruction_{name}": value for name, value in document.get("reconstruction", {}).items()}
     result = next(name for name in reversed(STAGES) if name in methods)
     for name, values in methods.items():
         if "e_warp" in values:
             second_flow_errors = [flow["e_warp"] for flow in values.get("second_flow", {}).values()]
-            measured = {key: values.get(key) for key in METRIC_COLUMNS} | {
+            measured = {key: (values | reconstruction).get(key) for key in METRIC_COLUMNS} | {
                 "e_warp_2": second_flow_errors[0] if second_flow_errors else None,
                 "lpips": values.get("distance"),
             }

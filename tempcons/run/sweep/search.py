@@ -20,16 +20,17 @@ Objectives = float | tuple[float, ...]
 DEFAULT_OBJECTIVES = ("e_warp", "lpips")
 MINIMISED = (
     *("e_warp", "e_warp_lai2018", "e_long", "lpips", "distance", "code_distance", "codes_at_alpha", "drift"),
-    *("flicker_1", "flicker_8", "change", "shape"),
+    *("flicker_1", "flicker_8", "change", "shape", "face_lpips"),
 )
 MAXIMISED = (
     *("e_warp_reduction", "e_warp_lai2018_reduction", "sharpness", "sharpness_abs", "coarse_detail"),
     *("coarse_detail_abs", "motion", "motion_px", "followed", "blinks", "tl_id", "tg_id"),
-    *("weakest", "lip_sync", "lip_motion"),
+    *("weakest", "lip_sync", "lip_motion", "psnr"),
 )
 # What may stand before a metric's name and a slash, besides a baseline.
 ROWS = (
     *("val", "estimate", "direct", "phase1", "phase2", "moved", "source", "delivered", "delivered_without_phases"),
+    "reconstruction",
     *CONTROLS,
     *COMPARISONS,
 )

@@ -11,19 +11,24 @@ from pathlib import Path
 
 import pandas as pd
 
+from tempcons.base.settings.argument import is_within
+from tempcons.base.settings.quoting import CLIP
 from tempcons.errors import InputError
 from tempcons.run.baselines.control_names import CONTROLS
 from tempcons.run.metrics.table import decimals_for
-from tempcons.run.sweep.results import GAINS, METRIC_COLUMNS, PERCENTAGES
+from tempcons.run.sweep.clips import clip_columns, common_clips, describe_left_out
+from tempcons.run.sweep.results import GAINS, METRIC_COLUMNS, PERCENTAGES, RECONSTRUCTION
 
 PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
 DOMAINS = {"1": "out", "2": "in"}
-FORMATS = ("md", "tex", "csv")
+MARKUPS = ("md", "tex")
+FORMATS = (*MARKUPS, "csv")
 # The metrics that tables show, in their order. A CSV file has all METRIC_COLUMNS.
 SHOWN = ["e_warp", *GAINS, "change", "e_warp_lai2018", "change_lai2018", "lpips", "sharpness", "coarse_detail"]
 SHOWN += ["motion", "drift", "code_distance", "followed", "blinks", "e_long", "e_warp_2"]
 HEADINGS = {"e_warp_lai2018": "E_lai", "change_lai2018": "E_lai change", "coarse_detail": "coarse detail"}
 HEADINGS |= {"change_before_motion": "before motion", "change_with_motion": "with motion"}
+HEADINGS |= {"reconstruction_psnr": "reconstruction PSNR", "reconstruction_lpips": "reconstruction LPIPS"}
 
 
 def jobs_table(jobs: pd.DataFrame, metrics: pd.DataFrame) -> pd.DataFrame:
@@ -44,7 +49,7 @@ def paper_table(metrics: pd.DataFrame, number: str | None = None) -> pd.DataFram
         number: a table of the paper. Keeps only the rows that belong to it, and adds the published numbers.
 
     Returns:
-        ``METRIC_COLUMNS``; with several clips also ``e_warp_sem``, the standard error of the mean.
+        ``METRIC_COLUMNS``; with several clips also ``e_warp_sem``, the standard error of the mean, and their number.
 
     Raises:
         InputError: the sweep has nothing that belongs to the table.
@@ -59,7 +64,9 @@ def paper_table(metrics: pd.DataFrame, number: str | None = None) -> pd.DataFram
     clips = group_means(rows, [group, "settings", "method", "clip"])
     table = group_means(clips, [group, "settings", "method"])
     if clips["clip"].nunique() > 1:
-        table["e_warp_sem"] = clips.groupby([group, "settings", "method"], sort=False).e_warp.sem().values
+        errors = clips.groupby([group, "settings", "method"], sort=False).e_warp
+        table["e_warp_sem"] = errors.sem().values
+        table["clips"] = errors.count().astype(str).values
     if number is not None:
         paper = PAPER[PAPER.table == number].drop(columns="table")
         paper.columns = [group, "method", "e_warp (paper)", "LPIPS (paper)"]
@@ -67,6 +74,22 @@ def paper_table(metrics: pd.DataFrame, number: str | None = None) -> pd.DataFram
         paper = pd.concat([paper, paper[paper.method == "ours"].assign(method="recipe_paper")])
         table = table.merge(paper, "left")
     return table if table.settings.any() else table.drop(columns="settings")
+
+
+def on_common_clips(metrics: pd.DataFrame, jobs: pd.DataFrame) -> tuple[pd.DataFrame, list[str]]:
+    """Keep the clips that all settings of an edit have finished. Return their metrics, and notes on the other clips."""
+    if not (of_clips := clip_columns(jobs)):
+        return metrics, []
+    kept = []
+    notes = []
+    for edit, rows in metrics.groupby("edit", sort=False):
+        if clips := common_clips(rows, ["settings", "phase"], "clip"):
+            rows = rows[rows["clip"].isin(clips)]
+            notes += describe_left_out(jobs[of_clips[0]].dropna(), clips, f"the rows of {edit}")
+        else:
+            notes.append(f"The rows of {edit} have no clip in common, so they can't be compared.")
+        kept.append(rows)
+    return pd.concat(kept).sort_index(), notes
 
 
 def group_means(rows: pd.DataFrame, keys: list[str]) -> pd.DataFrame:
@@ -89,16 +112,21 @@ def select_methods(metrics: pd.DataFrame, number: str | None) -> pd.DataFrame:
     return selected.assign(method=selected.method.mask(ours, names))
 
 
-def to_text(table: pd.DataFrame, kind: str, command: str) -> str:
-    """Format a table as Markdown ("md"), LaTeX booktabs ("tex") or full-precision CSV ("csv"), below its command."""
-    if kind == "csv":
-        return f"# {command}\n{table.to_csv(index=False)}"
+def to_csv(table: pd.DataFrame) -> str:
+    """Format a table as CSV at full precision, with its header in the first line."""
+    if CLIP in table:  # a spreadsheet would take a name such as "=1.mp4" or "-xyz.mp4" for a formula
+        table = table.assign(**{CLIP: table[CLIP].str.replace(r"^([-+=@])", r"./\1", regex=True)})
+    return table.to_csv(index=False, lineterminator="\n")
+
+
+def to_text(table: pd.DataFrame, kind: str, command: str, notes: Sequence[str] = ()) -> str:
+    """Format a table as Markdown ("md") or LaTeX booktabs ("tex"), between its command and its notes."""
     hidden = [name for name in table if name in METRIC_COLUMNS or table[name].isna().all()]
     start = table.columns.get_loc(METRIC_COLUMNS[0])
     before = table.columns[:start].difference(hidden, sort=False)
     after = table.columns[start:].difference(hidden, sort=False)
     cells = format_cells(table[[*before, *measured_columns(table), *after]])
-    return to_markup([cells.rename(columns=heading_of)], kind, command)
+    return to_markup([cells.rename(columns=heading_of), *notes], kind, command)
 
 
 def to_markup(parts: Sequence[str | pd.DataFrame], kind: str, command: str) -> str:
@@ -124,8 +152,9 @@ def _escape_markdown(text: str) -> str:
 
 
 def measured_columns(table: pd.DataFrame) -> list[str]:
-    """Return the metrics to show, without those that no row has."""
-    return [name for name in SHOWN if name in table and table[name].notna().any()]
+    """Return the metrics to show, without those that no row has. The reconstruction is shown where it is swept."""
+    shown = SHOWN + RECONSTRUCTION if any(is_within(name, CLIP, "inversion", "family") for name in table) else SHOWN
+    return [name for name in shown if name in table and table[name].notna().any()]
 
 
 def heading_of(name: str) -> str:

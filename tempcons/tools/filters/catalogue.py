@@ -72,7 +72,7 @@ def filter_names() -> dict[str, str]:
     return READY_MADE | {"eyes": "blue, or any colour: eyes:green"} | effects
 
 
-def find_filter(text: str) -> Filter:
+def find_filter(text: str | Path) -> Filter:
     """Load a ready-made filter, those that a text asks for, a filter file, or the filter in a run's folder.
 
     Raises:
@@ -83,6 +83,7 @@ def find_filter(text: str) -> Filter:
         >>> tempcons.find_filter("lipstick").commercial_use
         True
     """
+    text = str(text)
     raw_name, colon, colour = text.partition(":")
     name = re.sub(r"[ -]", "_", raw_name.lower())
     name = ALIASES.get(name, name)

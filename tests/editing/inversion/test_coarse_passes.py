@@ -12,10 +12,10 @@ from tiny_family import tiny_family
 from tempcons.api import compose
 from tempcons.base.frames import Frames, to_frames
 from tempcons.editing.inversion import frame_data, learned_noise
-from tempcons.editing.inversion.invert import reconstruction_psnr
 from tempcons.editing.inversion.joint_codes import JointCodes
 from tempcons.editing.inversion.learned_noise import LearnedNoise
 from tempcons.networks.family import load_family
+from tempcons.run.metrics.reconstruction import psnr
 
 pytestmark = pytest.mark.slow
 
@@ -81,8 +81,8 @@ def test_the_noise_of_a_long_clip_has_more_motion_components_and_resumes(tmp_pat
         for latents in (short, long)
     ]
     assert components == [[2, 2, 0], [4, 2, 0]]
-    before = reconstruction_psnr(short.generator, short.codes, aligned.frames, CPU)
-    after = reconstruction_psnr(long.generator, long.codes, aligned.frames, CPU)
+    before = psnr(short.generator.synthesis(short.codes).clamp(-1, 1), aligned.frames.images())
+    after = psnr(long.generator.synthesis(long.codes).clamp(-1, 1), aligned.frames.images())
     assert after > before
 
 
@@ -95,7 +95,7 @@ def test_a_long_clip_is_inverted_on_a_gpu_as_on_the_cpu(tmp_path, monkeypatch, f
         on_gpu = load_family(compose("family.size=256").family, GPU, "encoder")
         gpu_latents = config.invert(aligned, small_context(tmp_path / "gpu", on_gpu))
     errors = [
-        reconstruction_psnr(latents.generator, latents.codes, aligned.frames, CPU)
+        psnr(latents.generator.synthesis(latents.codes).clamp(-1, 1), aligned.frames.images())
         for latents in (cpu_latents, gpu_latents)
     ]
     assert errors[1] == pytest.approx(errors[0], abs=0.05)

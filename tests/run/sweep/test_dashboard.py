@@ -24,6 +24,14 @@ def test_the_workspace_shows_a_group_with_all_metrics():
     assert {panel.max_runs_to_show for panel in bars} == {dashboard.MAX_RUNS}
 
 
+@pytest.mark.slow
+def test_the_workspace_groups_by_clip():
+    pytest.importorskip("wandb_workspaces.workspaces", reason="the extra 'dashboard' isn't installed")
+    workspace = dashboard.make_workspace("me", "tempcons", None, ["clip", "lambda_r"])
+    [runs] = workspace._to_model().spec.section.run_sets
+    assert [key.name for key in runs.grouping] == ["clip.value.path", "lambda_r.value"]
+
+
 def test_the_command_and_the_script_save_a_workspace(capsys, monkeypatch):
     monkeypatch.setenv("WANDB_PROJECT", "mine")
     save = Mock(return_value="the URL")

@@ -91,7 +91,7 @@ def test_table_in_every_format(folder: Path, capsys: pytest.CaptureFixture[str])
     assert "1 failed" in output.err
     assert output.out.startswith("`tempcons -m")
     main(["table", str(folder), "--format", "csv"])
-    rows = pd.read_csv(io.StringIO(capsys.readouterr().out), comment="#")
+    rows = pd.read_csv(io.StringIO(capsys.readouterr().out))
     assert len(rows) == 4
     assert rows.e_warp[0] == pytest.approx(1e-4 * 1.5 / 1.4, rel=1e-12)
     main(["table", str(folder), "--format", "tex"])
@@ -196,5 +196,6 @@ def test_sweep_without_finished_jobs_is_an_error(tmp_path: Path) -> None:
     with pytest.raises(InputError, match="no jobs"):
         read_jobs(tmp_path)
     (write_job(tmp_path / "a", "alpha=1") / "status.json").unlink()
+    (tmp_path / "a" / "config" / "hydra.yaml").write_text("hydra:\n  mode: MULTIRUN\n", encoding="utf-8")
     with pytest.raises(InputError, match="none of 1 jobs is finished"):
         write_sweep_page(tmp_path)

@@ -3,13 +3,12 @@
 import io
 import json
 import shutil
-from pathlib import Path
 
 import numpy as np
 import pandas as pd
 import pytest
 from scipy.stats import ttest_rel
-from sweeps import write_job
+from sweeps import sweep_of, write_job
 from tiny import ROOT
 
 from tempcons.base.cache import write_json
@@ -18,9 +17,9 @@ from tempcons.run.sweep import page
 from tempcons.run.sweep.effects import ALPHA_UNUSED, describe_missing_effects
 from tempcons.run.sweep.plot import CURVES, ESTIMATES, plot_differences, plot_settings, plot_training
 from tempcons.run.sweep.results import read_jobs, read_metrics
-from tempcons.run.sweep.seeds import ONE_SEED, Variant, VariantPair
 from tempcons.run.sweep.summary import UNEQUAL_SEEDS, summarise, summary_text, terminal_text
 from tempcons.run.sweep.tables import jobs_table
+from tempcons.run.sweep.variants import ONE_SEED, Variant, VariantPair
 
 pytestmark = pytest.mark.slow
 
@@ -37,20 +36,6 @@ STORED_ERRORS = {
 }
 # The seeds differ far more than the settings. Only alpha=2 is better than alpha=1 with every seed.
 ERRORS = {"alpha=1": [4, 5, 6], "alpha=2": [3.79, 4.8, 5.81], "alpha=3": [5, 3, 5.5]}
-
-
-def sweep_of(folder: Path, errors: dict[str, list]) -> pd.DataFrame:
-    """Write jobs with these E_warp in 1e-4, by settings and seed, and return their table. None is a failed job."""
-    for index, (settings, values) in enumerate(errors.items()):
-        for seed, value in enumerate(values):
-            run = write_job(folder / f"job{index}{seed}", *settings.split(), f"seed={seed}")
-            if value is None:
-                write_json(run / "status.json", {"state": "failed", "error": "no face"})
-                continue
-            document = json.loads((run / "metrics.json").read_bytes())
-            document["phase2"] |= {"e_warp": value * 1e-4, "e_warp_lai2018": value * 2e-4}
-            write_json(run / "metrics.json", document)
-    return jobs_table(read_jobs(folder), read_metrics(folder)).sort_values("job")
 
 
 def test_seeds_are_averaged_and_compared_in_pairs(tmp_path):
@@ -107,7 +92,7 @@ def test_only_seeds_give_one_row_that_includes_the_default_seed(tmp_path):
 
 def test_one_seed_is_called_noisy(tmp_path):
     table = sweep_of(tmp_path, {"alpha=1": [4], "alpha=2": [5]})
-    text = terminal_text(table, 100)
+    text = terminal_text(summarise(table), 100)
     assert text.splitlines()[-1] == ONE_SEED == plot_settings(table).get_suptitle()
     assert "±" not in text
 
@@ -136,7 +121,7 @@ def test_jobs_that_never_started_keep_the_order_of_the_grid(tmp_path, monkeypatc
 
 def test_a_narrow_terminal_shows_every_cell(tmp_path):
     table = sweep_of(tmp_path, ERRORS)
-    text = terminal_text(table, 60)
+    text = terminal_text(summarise(table), 60)
     assert max(map(len, text.splitlines())) <= 60
     assert all(cell in text for section in summarise(table) for cell in section.cells.to_numpy().flat)
 
@@ -144,7 +129,7 @@ def test_a_narrow_terminal_shows_every_cell(tmp_path):
 def test_csv_and_read_jobs_keep_a_row_for_each_job(tmp_path, capsys):
     sweep_of(tmp_path, ERRORS | {"alpha=4": [None]})
     main(["table", str(tmp_path), "--format", "csv"])
-    rows = pd.read_csv(io.StringIO(capsys.readouterr().out), comment="#")
+    rows = pd.read_csv(io.StringIO(capsys.readouterr().out))
     jobs = read_jobs(tmp_path, metrics=True)
     assert (len(rows), len(jobs)) == (9, 10)
     assert np.isnan(jobs.e_warp["job30"])
@@ -175,9 +160,9 @@ def test_curves_are_averaged_and_old_estimates_keep_their_title(tmp_path, keys):
 
 
 def test_settings_stay_text(tmp_path):
-    table = sweep_of(tmp_path, {"clip.path=<i>|$^$.mp4": [4, 5], "clip.path=$_$.mp4": [3, 5]})
-    assert summary_text(table, "md", "").count(r"\<i>\|$^$.mp4") == 2
-    assert r"\$\_\$.mp4" in summary_text(table, "tex", "")
+    table = sweep_of(tmp_path, {"edit.file=<i>|$^$.mp4": [4, 5], "edit.file=$_$.mp4": [3, 5]})
+    assert summary_text(summarise(table), "md", "").count(r"\<i>\|$^$.mp4") == 2
+    assert r"\$\_\$.mp4" in summary_text(summarise(table), "tex", "")
     html = page.write_sweep_page(tmp_path).read_text(encoding="utf-8")
     assert "<i>" not in html
     assert "&lt;i&gt;|$^$.mp4" in html

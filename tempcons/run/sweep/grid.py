@@ -1,0 +1,114 @@
+"""Rewrites a sweep's grid into what Hydra's sweepers read: lists and sets of clips become values with commas."""
+
+import json
+import os
+import re
+import shlex
+from collections.abc import Sequence
+from typing import Any
+
+from hydra.core.override_parser.types import Glob
+from omegaconf import DictConfig, OmegaConf, flag_override
+from omegaconf.errors import OmegaConfBaseException
+
+from tempcons.base.settings.argument import Argument, key_value_pairs, setting_name
+from tempcons.base.settings.help import program
+from tempcons.base.settings.hydra_internals import parse_overrides
+from tempcons.base.settings.migration import renew
+from tempcons.base.settings.quoting import CLIP, GLOB, is_parsable, override_values, quote_argument, quoted_if_needed
+from tempcons.errors import ConfigError
+from tempcons.run.arguments import DRY_RUN
+from tempcons.run.nested_settings import flattened, format_value
+from tempcons.run.sweep.names import sweep_arguments
+from tempcons.run.sweep.search import is_search
+from tempcons.video.clip import DEMO
+from tempcons.video.clip_sets import clips_in_set, matching_clips
+
+# A run takes only one option of each of these groups.
+SINGLE_GROUPS = ("clip", "edit", "inversion", "family", "domain", "budget", "stitch", "compare", "flow")
+
+
+def experiment_grid(config: DictConfig) -> list[str]:
+    """Return the grid of an experiment's file as ``setting=values``, given a configuration with Hydra's section.
+
+    A list in YAML is swept if the setting itself takes no list.
+    """
+    unresolved: Any = OmegaConf.to_container(config)
+    settings = flattened(unresolved)
+    arguments = []
+    for key, value in (config.hydra.sweeper.get("params") or {}).items():
+        name = setting_name(key)
+        takes_one_value = name in SINGLE_GROUPS or isinstance(settings.get(name), str | int | float)
+        if OmegaConf.is_list(value) and takes_one_value:
+            value = ",".join(format_value(item, _format_item) for item in value)
+        arguments.append(quote_argument(f"{key}={value}", is_sweep=True) if name == CLIP else f"{key}={value}")
+    return arguments
+
+
+def _format_item(value: Any) -> str:
+    return quoted_if_needed(value) if isinstance(value, str) else json.dumps(value)
+
+
+def renew_grid(config: DictConfig) -> None:
+    """Translate the lists, and the settings of earlier releases, in the grid of an experiment's file, in place."""
+    renewed = renew(experiment_grid(config))
+    if renewed != sweep_arguments(config.hydra.sweeper.get("params"), []):
+        with flag_override(config.hydra, "readonly", False):
+            config.hydra.sweeper.params = dict(key_value_pairs(renewed))
+
+
+def expand_clips(config: DictConfig) -> None:
+    """Replace each set in ``clip.path`` by its clips, in place. So the sweep's saved command names the clips that ran.
+
+    Raises:
+        TempconsError: a set has no clips, or the sweep is a search.
+    """
+    task: Any = OmegaConf.to_container(config.hydra.overrides.task)
+    arguments = sweep_arguments(config.hydra.sweeper.get("params"), task)
+    given = [argument for argument in arguments if setting_name(argument) == CLIP]
+    try:
+        values = override_values(given[-1]) if given else [config.clip.path]
+        values = list(OmegaConf.create(values, parent=config))
+    except OmegaConfBaseException:  # the path is missing, or depends on a swept setting
+        return
+    sets = [_clips_in(value) for value in values]
+    if not any(sets):
+        return
+    if is_search(config.hydra):
+        remedy = "search on one clip, and then compare the best settings on all clips in a grid"
+        raise ConfigError("sweep", "a search would choose the easiest clip of a set", remedy)
+    clips: dict[str, str] = {}  # by file, so that none counts twice
+    for value, members in zip(values, sets, strict=True):
+        for clip in members or [str(value)]:
+            clips.setdefault(os.path.realpath(clip), clip)
+    key = Argument.parse(given[-1]).key if given else CLIP
+    expanded = f"{key}={','.join(map(quoted_if_needed, clips.values()))}"
+    with flag_override(config.hydra, "readonly", False):
+        # The first setting changes most slowly, so a sweep that is stopped has all results of its first clips.
+        config.hydra.overrides.task = [expanded, *(argument for argument in task if argument not in given)]
+    print(f"clips: {len(clips)}", flush=True)
+
+
+def check_single_clip(config: DictConfig, hydra: Any, arguments: Sequence[str]) -> None:
+    """Raise TempconsError if a run without ``-m`` was given a set of clips. The remedy repeats its ``arguments``."""
+    settings = [argument for argument in arguments if argument not in ("--dry-run", DRY_RUN)]
+    remedy = f"to edit each clip, run: {program()} -m {shlex.join(settings)}"
+    path = OmegaConf.select(config, CLIP, throw_on_resolution_failure=False)
+    if _clips_in(path):
+        raise ConfigError("clip", f"{path} is a set of clips", remedy)
+    has_clips_in_grid = CLIP in (hydra.sweeper.get("params") or {})
+    if has_clips_in_grid and path == DEMO and CLIP not in map(setting_name, hydra.overrides.task):
+        raise ConfigError("clip", "the experiment has its clips in the grid of a sweep", remedy)
+
+
+def _clips_in(value: Any) -> list[str] | None:
+    """Like :func:`clips_in_set`, for any value of the setting: also a list, or Hydra's ``glob()``."""
+    if OmegaConf.is_list(value):
+        return [clip for item in value for clip in _clips_in(item) or [str(item)]]
+    if not value:
+        return None
+    if not (match := re.fullmatch(GLOB, str(value))):
+        return clips_in_set(str(value))
+    argument = f"{CLIP}={value}"
+    parsed = parse_overrides([argument])[0].value() if is_parsable(argument) else None  # Hydra can't read accents
+    return matching_clips(parsed.include, parsed.exclude) if isinstance(parsed, Glob) else matching_clips([match[1]])
