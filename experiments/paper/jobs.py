@@ -45,7 +45,7 @@ CASES = {
 WITH_CONTROLS = "metrics=all", "metrics.controls=true", "family.second_flow={_target_:tempcons.FarnebackFlow}"
 SEPARATELY = "inversion=encoder", "phase=both"  # as in the paper, each frame is inverted by itself
 SKETCH = "edit=nada_sketch", "phase=both"  # the README's first command
-TRADE_OFF, GRID = "lambda_r_alpha", ("inversion=encoder", "lambda_r=20,2000", "alpha=0.01,0.12", "seed=0,1,2")
+TRADE_OFF, GRID = "lambda_r_alpha", ("inversion=pti", "lambda_r=20,2000", "alpha=0.01,0.12", "seed=0,1,2")
 # The title and the settings of each change to our recipe.
 PARTS = {
     "all": ("the whole recipe",),
