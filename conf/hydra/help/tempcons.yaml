@@ -21,6 +21,7 @@ header: |
 footer: |
   Override any setting: ${program:} edit=surprised alpha=0.08 phase2.epochs=3
   Run a sweep: ${program:} -m lambda_r=50,200 alpha=0.04,0.12
+  On a folder of clips: ${program:} -m clip.path=clips lambda_r=50,200
   Print all settings with their values: ${program:} --cfg job
   docs/reference.md explains each of them.
 template: |
