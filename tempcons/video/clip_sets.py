@@ -25,7 +25,7 @@ def clips_in_set(name: str) -> list[str] | None:
     path = Path(os.path.expanduser(name))
     if name == DEMO:
         return None
-    if not os.path.exists(path):  # Path.exists raises if the name is too long
+    if not os.path.lexists(path):  # Path.exists raises if the name is too long
         is_pattern = re.search(r"[*?]", name) or glob.glob(str(path))  # brackets are also common in plain names
         return matching_clips([name]) if is_pattern else None
     if not path.is_dir():

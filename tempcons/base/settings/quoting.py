@@ -66,7 +66,7 @@ def _files_to_quote(argument: str, value: str, is_sweep: bool) -> list[str]:
     In a sweep, a value that Hydra can't parse and that names no existing file is split at its commas.
     """
     path = os.path.expanduser(value)
-    exists = os.path.exists(path) or any(glob.iglob(path, recursive=True))
+    exists = os.path.exists(path) or ("*" in path and any(glob.iglob(path, recursive=True)))
     if not exists and is_parsable(argument):
         return []  # quoted already, several files, or a file that is missing
     return [os.path.expanduser(name) for name in (value.split(",") if is_sweep and not exists else [value])]

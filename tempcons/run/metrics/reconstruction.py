@@ -73,7 +73,7 @@ def measure_reconstruction(latents: Latents, crops: Frames, context: Context) ->
         }
 
     depends = {"codes": codes, "generator": latents.generator, "source": source}
-    folder = context.cache.get("metrics", depends | family.cache_key("generator", "perceptual"), make)
+    folder = context.cache.get("reconstruction", depends | family.cache_key("generator", "perceptual"), make)
     return Reconstruction(**context.cache.info(folder), picture=folder / PICTURE)
 
 

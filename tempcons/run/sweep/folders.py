@@ -63,7 +63,9 @@ def find_runs(folders: Folders) -> list[Path]:
 
 def _runs_below(folder: Path, depth: int) -> Iterator[Path]:
     if is_run_folder(folder):
-        yield folder
+        overrides = folder / "config" / "overrides.yaml"  # it is empty if the run was killed while Hydra wrote it
+        if not overrides.exists() or read_when_written(overrides):
+            yield folder
     elif depth:
         for child in sorted(folder.glob("[!.]*/")):
             if not (child.name == "latest" and child.is_symlink()):

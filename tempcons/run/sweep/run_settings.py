@@ -12,7 +12,7 @@ import pandas as pd
 from tempcons.base.settings.argument import Argument, is_within
 from tempcons.base.settings.quoting import CLIP, FILES, override_values
 from tempcons.base.settings.saved_run import SavedRun, load_saved_run
-from tempcons.errors import TempconsError
+from tempcons.errors import InputError, TempconsError
 from tempcons.run.nested_settings import flattened, format_value
 from tempcons.run.sweep.job import METRICS
 from tempcons.run.sweep.names import NOT_IN_KEY
@@ -39,7 +39,10 @@ def typed_values(overrides: Iterable[str]) -> dict[str, str]:
 def used_settings(run: Path) -> dict[str, Any]:
     """Return the settings in a job's manifest. Unlike its saved config, they include what the run has chosen."""
     manifest = run / "manifest.json"
-    return json.loads(manifest.read_bytes()).get("settings", {}) if manifest.exists() else {}
+    try:
+        return json.loads(manifest.read_bytes()).get("settings", {}) if manifest.exists() else {}
+    except ValueError as error:
+        raise InputError("sweep", f"{manifest} is damaged", "copy it again, or repeat that run") from error
 
 
 def used_values(run: Path) -> dict[str, str]:

@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pandas as pd
 
-from tempcons.base.settings.argument import is_within
 from tempcons.base.settings.quoting import CLIP
 from tempcons.errors import InputError
 from tempcons.run.baselines.control_names import CONTROLS
@@ -152,8 +151,8 @@ def _escape_markdown(text: str) -> str:
 
 
 def measured_columns(table: pd.DataFrame) -> list[str]:
-    """Return the metrics to show, without those that no row has. The reconstruction is shown where it is swept."""
-    shown = SHOWN + RECONSTRUCTION if any(is_within(name, CLIP, "inversion", "family") for name in table) else SHOWN
+    """Return the metrics to show, without those that no row has. Several clips also show their reconstruction."""
+    shown = SHOWN + RECONSTRUCTION if CLIP in table else SHOWN
     return [name for name in shown if name in table and table[name].notna().any()]
 
 

@@ -124,6 +124,8 @@ def test_the_columns_of_single_runs_are_the_settings_that_differ(command):
     assert command("sweep table runs/a runs/report.html").err == "1 done\n"
     assert "none of 1 jobs is finished" in command("sweep table runs/d", code=1).err
     assert "did you mean lpips" in command("sweep table runs --columns lpip", code=1).err
+    Path("runs/a/manifest.json").write_bytes(b"{")
+    assert "manifest.json is damaged" in command("sweep table runs", code=1).err
 
 
 def test_runs_of_one_command_are_not_averaged_if_a_file_or_the_code_has_changed(command, tmp_path):
