@@ -18,6 +18,7 @@ from torchmetrics.functional.image import peak_signal_noise_ratio
 
 import tempcons
 from tempcons.base.frames import to_frames
+from tempcons.base.runtime.time_left import run_stages
 from tempcons.errors import TempconsError
 from tempcons.networks.family import load_generator_file
 from tempcons.networks.weights.load import load_mapper
@@ -108,6 +109,14 @@ def test_a_joint_inversion_is_good_and_its_generator_needs_its_codes(command):
     assert "result.safetensors as codes" in command(f"{DIRECT} {generator}", code=1)
     command(f"codes=joint {generator} phase=direct hydra.run.dir=joint_again {QUIET}")
     torch.testing.assert_close(tempcons.load("joint_again").frames, tempcons.load("joint").frames)
+
+
+def test_the_countdown_passes_the_stages_in_order(folder):
+    steps = [step["step"] for step in json.loads((folder / "pti" / "manifest.json").read_bytes())["steps"]]
+    expected = [stage.name for stage in run_stages([1])]
+    positions = [expected.index(name) for name in steps if name in expected]
+    assert {"invert", "edit", "metrics"} <= set(steps)
+    assert positions == sorted(positions)
 
 
 def test_a_repeat_from_another_folder_uses_the_cache(command, folder, tmp_path):

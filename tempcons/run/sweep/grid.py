@@ -11,7 +11,7 @@ from hydra.core.override_parser.types import Glob
 from omegaconf import DictConfig, OmegaConf, flag_override
 from omegaconf.errors import OmegaConfBaseException
 
-from tempcons.base.settings.argument import Argument, key_value_pairs, setting_name
+from tempcons.base.settings.argument import Argument, is_within, key_value_pairs, setting_name
 from tempcons.base.settings.help import program
 from tempcons.base.settings.hydra_internals import parse_overrides
 from tempcons.base.settings.migration import renew
@@ -19,7 +19,7 @@ from tempcons.base.settings.quoting import CLIP, GLOB, is_parsable, override_val
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import DRY_RUN
 from tempcons.run.nested_settings import flattened, format_value
-from tempcons.run.sweep.names import sweep_arguments
+from tempcons.run.sweep.names import sweep_arguments, swept_settings
 from tempcons.run.sweep.search import is_search
 from tempcons.video.clip import DEMO
 from tempcons.video.clip_sets import clips_in_set, matching_clips
@@ -61,7 +61,7 @@ def expand_clips(config: DictConfig) -> None:
     """Replace each set in ``clip.path`` by its clips, in place. So the sweep's saved command names the clips that ran.
 
     Raises:
-        TempconsError: a set has no clips, or the sweep is a search.
+        TempconsError: a set has no clips or refers to a swept setting, or the sweep is a search.
     """
     task: Any = OmegaConf.to_container(config.hydra.overrides.task)
     arguments = sweep_arguments(config.hydra.sweeper.get("params"), task)
@@ -74,6 +74,10 @@ def expand_clips(config: DictConfig) -> None:
     sets = [_clips_in(value) for value in values]
     if not any(sets):
         return
+    unresolved: Any = OmegaConf.to_container(config.clip)
+    for name in re.findall(r"\$\{([\w.]+)", given[-1] if given else str(unresolved["path"])):
+        if is_within(name, *swept_settings(arguments)):  # all jobs would get the clips of its default value
+            raise ConfigError("sweep", f"the set of clips depends on {name}, which is swept", "run one sweep per set")
     if is_search(config.hydra):
         remedy = "search on one clip, and then compare the best settings on all clips in a grid"
         raise ConfigError("sweep", "a search would choose the easiest clip of a set", remedy)

@@ -169,7 +169,9 @@ def metrics_of(jobs: pd.DataFrame, root: Path) -> pd.DataFrame:
     if all(jobs.state == "skipped"):
         raise InputError("sweep", "all jobs were skipped", "choose another edit, or register the missing weights")
     if done.empty:
-        remedy = "run the same command again. Photos and drafts have no metrics, so they count as unfinished"
+        remedy = "run the same command again"
+        if any(jobs.state == "missing"):
+            remedy += ". Photos and drafts have no metrics, so they count as unfinished"
         raise InputError("sweep", f"none of {len(jobs)} jobs is finished", remedy)
     of_clips = clip_columns(done)
     rows: list[dict[str, Any]] = []

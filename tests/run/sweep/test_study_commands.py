@@ -89,6 +89,11 @@ def test_a_failing_clip_stops_nothing_and_an_added_one_joins_the_sweep(command, 
     assert [config.clip.path for config in ran] == [*CLIPS, "my clips/${new}.mp4"]
 
 
+def test_a_set_may_not_depend_on_a_swept_setting(command, tmp_path):
+    write(tmp_path, {"set0/a.mp4": "video", "set1/b.mp4": "video"})
+    assert "depends on seed, which is swept" in command("-m clip.path=set${seed} seed=0,1", code=1).err
+
+
 def test_a_search_does_not_choose_among_clips(command):
     pytest.importorskip("hydra_plugins.hydra_optuna_sweeper", reason="the extra 'sweeps' isn't installed")
     assert "easiest clip" in command("-m hydra/sweeper=pareto clip.path=clips.txt", code=1).err
