@@ -11,7 +11,7 @@ target: sketch
 training:
   steps: 120
   batch: 2
-  lr: 2.0e-3
+  lr: 4.0e-3
   schedule: cosine
   lambda_direction: 1.0
   lambda_global: 0.0

@@ -17,6 +17,7 @@ from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 from torch.utils.data import DataLoader, TensorDataset
 
+from tempcons.base.cache.code_hash import hash_function
 from tempcons.base.cache.installation import library_versions
 from tempcons.editing.editor_settings import TrainedEditor
 from tempcons.networks.clip import TextImageModel
@@ -71,8 +72,8 @@ class TextTraining(PartialCheckpointModule):
         self.seed = seed
 
     @abstractmethod
-    def loss(self, before: Tensor, codes: Tensor, noise: list[Tensor]) -> Tensor:
-        """Return the loss of a batch, given the base generator's images (B, 3, S, S) of its codes and noise."""
+    def loss(self, seed: int) -> Tensor:
+        """Return the loss of a batch that is drawn with this seed."""
 
     @abstractmethod
     def result(self) -> dict[str, Tensor]:
@@ -83,14 +84,18 @@ class TextTraining(PartialCheckpointModule):
         self.targets = [model.text(self.edit.target) for model in self.clip]
 
     def training_step(self, batch: list[Tensor], batch_idx: int) -> Tensor:
-        random = torch.Generator().manual_seed(self.seed * 1_000_003 + self.global_step)
+        loss = self.loss(self.seed * 1_000_003 + self.global_step)
+        self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=self.settings.batch)
+        return loss
+
+    def sample(self, seed: int) -> tuple[Tensor, Tensor, list[Tensor]]:
+        """Return a batch of the base generator's images (B, 3, S, S), with their codes and noise."""
+        random = torch.Generator().manual_seed(seed)
         # No truncation, so that training also sees unusual faces.
         codes = self.generator.sample_codes(self.settings.batch, random)
         shapes = [(len(codes), *noise.shape[1:]) for noise in self.generator.const_noises()]
         noise = [torch.randn(shape, generator=random).to(codes) for shape in shapes]
-        loss = self.loss(self.generator.synthesis(codes, noise).clamp(-1, 1), codes, noise)
-        self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=len(codes))
-        return loss
+        return self.generator.synthesis(codes, noise).clamp(-1, 1), codes, noise
 
     def text_loss(self, before: Tensor, after: Tensor) -> Tensor:
         """Sum the directional and global loss of images (B, 3, S, S) in [-1, 1] over the weighted CLIP models."""
@@ -119,7 +124,8 @@ class MapperTraining(TextTraining):
         self.network = LevelsMapper(self.generator.style_dim, self.generator.n_latent, init="zero")
         self.strength = strength
 
-    def loss(self, before: Tensor, codes: Tensor, noise: list[Tensor]) -> Tensor:
+    def loss(self, seed: int) -> Tensor:
+        before, codes, noise = self.sample(seed)
         change = self.strength * self.network(codes)
         after = self.generator.synthesis(codes + change, noise).clamp(-1, 1)
         return self.text_loss(before, after) + self.settings.lambda_l2 * change.square().mean()
@@ -137,13 +143,10 @@ class GeneratorTraining(TextTraining):
     def __init__(self, *arguments: Any, first_layer: int) -> None:
         super().__init__(*arguments)
         self.network = copy.deepcopy(self.generator)
-        self.network.unfreeze(first_layer)
-        for name, parameter in self.network.named_parameters():
-            # Freeze the colour layers, and the affine layers, which hardly change (Wu et al., "StyleAlign", 2022).
-            if name.startswith(("to_rgb", "output.")) or ".modulation." in name:
-                parameter.requires_grad_(False)
+        unfreeze_for_text(self.network, first_layer)
 
-    def loss(self, before: Tensor, codes: Tensor, noise: list[Tensor]) -> Tensor:
+    def loss(self, seed: int) -> Tensor:
+        before, codes, noise = self.sample(seed)
         return self.text_loss(before, self.network.synthesis(codes, noise).clamp(-1, 1))
 
     def result(self) -> dict[str, Tensor]:
@@ -153,8 +156,17 @@ class GeneratorTraining(TextTraining):
         return {name: value - base[name] for name, value in state.items() if not torch.equal(value, base[name])}
 
 
+def unfreeze_for_text(generator: FaceGenerator, first_layer: int) -> None:
+    """Let the layers from row ``first_layer`` of W+ on have gradients."""
+    generator.unfreeze(first_layer)
+    for name, parameter in generator.named_parameters():
+        # Freeze the colour layers, and the affine layers, which hardly change (Wu et al., "StyleAlign", 2022).
+        if name.startswith(("to_rgb", "output.")) or ".modulation." in name:
+            parameter.requires_grad_(False)
+
+
 def train_towards_text(
-    editor: TrainedEditor, module_type: Callable[..., TextTraining], context: Context, **options: float
+    editor: TrainedEditor, module_type: Callable[..., TextTraining], context: Context, **options: Any
 ) -> Asset:
     """Train a module with these ``options`` towards an editor's prompts. The result is cached for all clips.
 
@@ -171,7 +183,7 @@ def train_towards_text(
     depends = {
         "texts": [editor.source, editor.target],
         "training": asdict(training),
-        "network": [kind, options],
+        "network": [kind, hash_function(module_type), options],
         "clip": [registry.record(name)["sha256"] for name in training.clip],
         "libraries": library_versions(["open-clip-torch"]),
         "trainer": trainer.cache_key(),

@@ -113,7 +113,8 @@ class ExampleStyle(Style):
         return [FACE_DETECTOR] if self.examples else []
 
     def prepare(self, context: Context, folder: Path | None = None) -> Editor:
-        from tempcons.editing.styles.learn import count_people, learn_style
+        from tempcons.editing.styles.generated import count_people
+        from tempcons.editing.styles.learn import learn_style
         from tempcons.editing.styles.target_preview import TARGETS_FILE
 
         if self.examples is None:
@@ -163,7 +164,7 @@ def _deliver(learned: Path, folder: Path | None, is_final: bool) -> str:
 
 @dataclass(frozen=True, kw_only=True)
 class TextStyle(TrainedEditor):
-    """A style that is trained with StyleGAN-NADA's objective."""
+    """A style that is trained with StyleGAN-NADA's objective. The default generator gets further losses for video."""
 
     domain = "out"
     first_layer: int = 0  # only the layers from this row of W+ on are trained; earlier rows define the person's shape
@@ -173,9 +174,16 @@ class TextStyle(TrainedEditor):
         check_number("edit: first_layer", self.first_layer, 0)
 
     def prepare(self, context: Context, folder: Path | None = None) -> TextStyle:
+        from tempcons.editing.styles.from_text import VideoStyleTraining
+        from tempcons.editing.styles.generated import count_people, generate_people, has_two_outputs
         from tempcons.editing.text import GeneratorTraining, train_towards_text
 
-        return replace(self, trained=train_towards_text(self, GeneratorTraining, context, first_layer=self.first_layer))
+        if has_two_outputs(context.family.stylegan("training towards a text")):
+            people = generate_people(count_people(self.training.steps * self.training.batch), context)
+            trained = train_towards_text(self, VideoStyleTraining, context, first_layer=self.first_layer, people=people)
+        else:
+            trained = train_towards_text(self, GeneratorTraining, context, first_layer=self.first_layer)
+        return replace(self, trained=trained)
 
     def load(self, family: Family, strength: float) -> Edit:
         from tempcons.editing.adaptation import style_edit

@@ -7,6 +7,7 @@ sit in dim rooms, and an inversion keeps much of them in per-channel noise maps.
 import copy
 from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 import torch
@@ -26,6 +27,7 @@ from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyl
 from tempcons.networks.weights.assets import load_asset
 from tempcons.networks.weights.stored import save_codes, saved_codes
 
+USES_PER_PERSON, MIN_PEOPLE = 3, 2  # a training sees each person about three times
 NOISE_SIZES = 16, 32, 64, 128  # the resolutions in px of the layers that get per-channel noise
 NOISE_OCTAVES = {1: 0.06, 4: 0.03}  # standard deviation by the size of the grain in px
 # Latent directions: the fraction of the people who get one, and the range of its strength.
@@ -48,6 +50,14 @@ class GeneratedPeople(PortraitFolder):
     def __init__(self, folder: Path) -> None:
         super().__init__(folder)
         self.codes = saved_codes(folder / "codes.safetensors")
+
+    def cache_key(self) -> list[Any]:
+        return [*super().cache_key(), self.codes]
+
+
+def count_people(images: int) -> int:
+    """Return the number of generated people for a training that renders so many images."""
+    return max(images // USES_PER_PERSON, MIN_PEOPLE)
 
 
 def blinks(number: int) -> bool:

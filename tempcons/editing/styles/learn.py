@@ -23,7 +23,15 @@ from tempcons.editing.styles.detail import FULL_SIZE, DetailTraining
 from tempcons.editing.styles.examples import align_examples
 from tempcons.editing.styles.file import StyleFile, read_style, save_style
 from tempcons.editing.styles.filter_fit import fit_frame_filter
-from tempcons.editing.styles.generated import GeneratedPeople, NoisyGenerator, blinks, generate_people, has_two_outputs
+from tempcons.editing.styles.generated import (
+    MIN_PEOPLE,
+    GeneratedPeople,
+    NoisyGenerator,
+    blinks,
+    count_people,
+    generate_people,
+    has_two_outputs,
+)
 from tempcons.editing.styles.inverted import InvertedClip, InvertedPeople, render_inverted
 from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.editing.styles.target_preview import save_sheet, save_target_preview
@@ -35,7 +43,6 @@ from tempcons.networks.mobile_stylegan import HEAD_SIZE
 from tempcons.networks.training.fit import fit
 
 STYLE_FILE, PREVIEW_FILE = "style.safetensors", "style_preview.jpg"
-STEPS_PER_PERSON, MIN_PEOPLE = 3, 2
 DETAIL_FRACTION = 0.75  # steps for the layers above 128 px, as a fraction of the main training's steps
 DETAIL_SHARPENING = 0.7  # the sharpening of a style with learned detail; more turns pores into flickering grain
 REFERENCE_PEOPLE = 40  # the mean photo is computed from at most this many generated people
@@ -99,7 +106,7 @@ def learn_style(
             _save_preview(folder / PREVIEW_FILE, shown, people, module.generator)
 
         depends = {
-            "people": [people, people.codes],
+            "people": people,
             "targets": [examples, targets, frame_filter],
             "inverted": inverted and [inverted, inverted.frames],
             "start": start and start.differences,
@@ -115,11 +122,6 @@ def learn_style(
         start = read_style(train(StyleTraining, "style", steps, start, HEAD_SIZE) / STYLE_FILE, family.name)
     detail_steps = math.ceil(DETAIL_FRACTION * steps) if detail_steps is None else detail_steps
     return train(DetailTraining, "style_detail", detail_steps, start, FULL_SIZE if detail_steps else HEAD_SIZE)
-
-
-def count_people(steps: int) -> int:
-    """Return the number of generated people for a training of so many steps."""
-    return max(steps // STEPS_PER_PERSON, MIN_PEOPLE)
 
 
 def make_targets(
