@@ -11,10 +11,14 @@ target: sketch
 training:
   steps: 120
   batch: 2
-  lr: 4.0e-3
+  lr: 2.0e-3
   schedule: cosine
   lambda_direction: 1.0
   lambda_global: 0.0
   clip: {clip-vit-b-32: 1.0, clip-vit-b-16: 1.0}
-mobile: {_target_: tempcons.editing.editors.TextStyle, part: head, first_layer: 5}  # layers below 32 px stay frozen
+mobile:
+  _target_: tempcons.editing.editors.TextStyle
+  part: head
+  first_layer: 5  # layers below 32 px stay frozen
+  for_video: false  # true keeps blinks and the skin's brightness, but gives a softer style (docs/styles.md)
 ffhq: {_target_: tempcons.editing.editors.TextStyle}

@@ -164,10 +164,11 @@ def _deliver(learned: Path, folder: Path | None, is_final: bool) -> str:
 
 @dataclass(frozen=True, kw_only=True)
 class TextStyle(TrainedEditor):
-    """A style that is trained with StyleGAN-NADA's objective. The default generator gets further losses for video."""
+    """A style that is trained with StyleGAN-NADA's objective."""
 
     domain = "out"
     first_layer: int = 0  # only the layers from this row of W+ on are trained; earlier rows define the person's shape
+    for_video: bool = False  # train on people who resemble inverted clips, with losses for blinks, brightness and grain
 
     def __post_init__(self) -> None:
         super().__post_init__()
@@ -178,7 +179,9 @@ class TextStyle(TrainedEditor):
         from tempcons.editing.styles.generated import count_people, generate_people, has_two_outputs
         from tempcons.editing.text import GeneratorTraining, train_towards_text
 
-        if has_two_outputs(context.family.stylegan("training towards a text")):
+        if self.for_video:
+            if not has_two_outputs(context.family.stylegan("training towards a text")):
+                raise ConfigError("edit", "for_video needs the default generator", "set it to false")
             people = generate_people(count_people(self.training.steps * self.training.batch), context)
             trained = train_towards_text(self, VideoStyleTraining, context, first_layer=self.first_layer, people=people)
         else:

@@ -21,12 +21,18 @@ from tempcons.editing.styles.from_text import (
 )
 from tempcons.editing.styles.generated import NoisyGenerator, generate_people
 from tempcons.editing.styles.portrait import AlignedPortrait
+from tempcons.errors import ConfigError
 from tempcons.faces import mesh
 from tempcons.faces.openings import lid_gaps
 from tempcons.networks.weights.assets import load_asset
 
 TRAINING = TextTrainingConfig(steps=4, batch=2, lr=0.02, lambda_direction=1.0)
-RED = TextStyle(source="green", target="red", training=TRAINING, first_layer=5)
+RED = TextStyle(source="green", target="red", training=TRAINING, first_layer=5, for_video=True)
+
+
+def test_another_generator_is_refused(tmp_path):
+    with pytest.raises(ConfigError, match="for_video needs the default generator"):
+        RED.prepare(small_context(tmp_path))
 
 
 def test_a_closed_eye_may_change_its_tone_but_gets_no_white():
