@@ -8,6 +8,7 @@ description: a style of your own, from a text such as edit.target="oil painting"
 layer: replacement
 source: photo
 target: sketch
+for_video: false  # true keeps blinks and the skin's brightness, but gives a softer style (docs/styles.md)
 training:
   steps: 120
   batch: 2
@@ -16,9 +17,5 @@ training:
   lambda_direction: 1.0
   lambda_global: 0.0
   clip: {clip-vit-b-32: 1.0, clip-vit-b-16: 1.0}
-mobile:
-  _target_: tempcons.editing.editors.TextStyle
-  part: head
-  first_layer: 5  # layers below 32 px stay frozen
-  for_video: false  # true keeps blinks and the skin's brightness, but gives a softer style (docs/styles.md)
+mobile: {_target_: tempcons.editing.editors.TextStyle, part: head, first_layer: 5}  # layers below 32 px stay frozen
 ffhq: {_target_: tempcons.editing.editors.TextStyle}

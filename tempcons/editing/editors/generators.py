@@ -181,7 +181,7 @@ class TextStyle(TrainedEditor):
 
         if self.for_video:
             if not has_two_outputs(context.family.stylegan("training towards a text")):
-                raise ConfigError("edit", "for_video needs the default generator", "set it to false")
+                raise ConfigError("edit", "edit.for_video needs the default generator", "set it to false")
             people = generate_people(count_people(self.training.steps * self.training.batch), context)
             trained = train_towards_text(self, VideoStyleTraining, context, first_layer=self.first_layer, people=people)
         else:
