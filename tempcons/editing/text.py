@@ -42,15 +42,15 @@ def global_loss(features: Tensor, target: Tensor) -> Tensor:
     return 1 - F.cosine_similarity(features, target[None], dim=1).mean()
 
 
-def directional_loss(before: Tensor, after: Tensor, direction: Tensor) -> Tensor:
+def directional_loss(before: Tensor, after: Tensor, direction: Tensor, min_change: float = MIN_CHANGE_NORM) -> Tensor:
     """Return the mean of 1 - cosine similarity between the change of the images and that of the texts (C,).
 
     The image features (B, C) before and after the edit have unit length, and so does ``direction``.
 
-    Source: Gal 2022. Unlike there, a change shorter than ``MIN_CHANGE_NORM`` never counts as fully aligned.
+    Source: Gal 2022. Unlike there, a change shorter than ``min_change`` never counts as fully aligned.
     """
     change = after - before
-    return 1 - ((change @ direction) / change.norm(dim=1).clamp_min(MIN_CHANGE_NORM)).mean()
+    return 1 - ((change @ direction) / change.norm(dim=1).clamp_min(min_change)).mean()
 
 
 class TextTraining(PartialCheckpointModule):
@@ -61,6 +61,7 @@ class TextTraining(PartialCheckpointModule):
 
     trained = ("network",)
     network: nn.Module
+    min_change = MIN_CHANGE_NORM
 
     def __init__(self, family: Family, clip: list[TextImageModel], editor: TrainedEditor, seed: int) -> None:
         super().__init__()
@@ -104,7 +105,7 @@ class TextTraining(PartialCheckpointModule):
         weights = settings.clip.values()
         for model, weight, text_change, target in zip(self.clip, weights, self.directions, self.targets, strict=True):
             features = model.images(after)
-            directional = directional_loss(model.images(before), features, text_change)
+            directional = directional_loss(model.images(before), features, text_change, self.min_change)
             global_term = global_loss(features, target)
             loss = loss + weight * (settings.lambda_direction * directional + settings.lambda_global * global_term)
         return loss
@@ -143,7 +144,11 @@ class GeneratorTraining(TextTraining):
     def __init__(self, *arguments: Any, first_layer: int) -> None:
         super().__init__(*arguments)
         self.network = copy.deepcopy(self.generator)
-        unfreeze_for_text(self.network, first_layer)
+        self.network.unfreeze(first_layer)
+        for name, parameter in self.network.named_parameters():
+            # Freeze the colour layers, and the affine layers, which hardly change (Wu et al., "StyleAlign", 2022).
+            if name.startswith(("to_rgb", "output.")) or ".modulation." in name:
+                parameter.requires_grad_(False)
 
     def loss(self, seed: int) -> Tensor:
         before, codes, noise = self.sample(seed)
@@ -154,15 +159,6 @@ class GeneratorTraining(TextTraining):
         state = self.network.state_dict()
         base = self.generator.state_dict()
         return {name: value - base[name] for name, value in state.items() if not torch.equal(value, base[name])}
-
-
-def unfreeze_for_text(generator: FaceGenerator, first_layer: int) -> None:
-    """Let the layers from row ``first_layer`` of W+ on have gradients."""
-    generator.unfreeze(first_layer)
-    for name, parameter in generator.named_parameters():
-        # Freeze the colour layers, and the affine layers, which hardly change (Wu et al., "StyleAlign", 2022).
-        if name.startswith(("to_rgb", "output.")) or ".modulation." in name:
-            parameter.requires_grad_(False)
 
 
 def train_towards_text(

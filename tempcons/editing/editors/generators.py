@@ -168,24 +168,23 @@ class TextStyle(TrainedEditor):
 
     domain = "out"
     first_layer: int = 0  # only the layers from this row of W+ on are trained; earlier rows define the person's shape
-    for_video: bool = False  # train on people who resemble inverted clips, with losses for blinks, brightness and grain
+    video_steps: int = 0  # further steps on people who speak and blink; only for the default generator
 
     def __post_init__(self) -> None:
         super().__post_init__()
         check_number("edit: first_layer", self.first_layer, 0)
+        check_number("edit.video_steps", self.video_steps, 0)
 
     def prepare(self, context: Context, folder: Path | None = None) -> TextStyle:
-        from tempcons.editing.styles.from_text import VideoStyleTraining
-        from tempcons.editing.styles.generated import count_people, generate_people, has_two_outputs
+        from tempcons.editing.styles.from_text import train_for_video
+        from tempcons.editing.styles.generated import has_two_outputs
         from tempcons.editing.text import GeneratorTraining, train_towards_text
 
-        if self.for_video:
-            if not has_two_outputs(context.family.stylegan("training towards a text")):
-                raise ConfigError("edit", "edit.for_video needs the default generator", "set it to false")
-            people = generate_people(count_people(self.training.steps * self.training.batch), context)
-            trained = train_towards_text(self, VideoStyleTraining, context, first_layer=self.first_layer, people=people)
-        else:
-            trained = train_towards_text(self, GeneratorTraining, context, first_layer=self.first_layer)
+        if self.video_steps and not has_two_outputs(context.family.stylegan("training towards a text")):
+            raise ConfigError("edit", "edit.video_steps needs the default generator", "set it to 0")
+        trained = train_towards_text(self, GeneratorTraining, context, first_layer=self.first_layer)
+        if self.video_steps:
+            trained = train_for_video(replace(self, trained=trained), self.video_steps, context)
         return replace(self, trained=trained)
 
     def load(self, family: Family, strength: float) -> Edit:

@@ -12,7 +12,7 @@
 8. ``detail``: tunes only the layers above 128 px, which the 256 px head replaces. Their image matches the head's at
    256 px, and gets the targets' detail at 512 px. 1024 px interpolates that image.
 
-``from_text`` trains on the same generated people, towards a text prompt instead of targets.
+``from_text`` trains on the same generated people, towards a text prompt and with the losses of ``likeness``.
 
 Of the rest of editing, it may import ``inversion`` and ``text``.
 """

@@ -11,52 +11,20 @@ from experiments.weights.generated_faces import load_base
 from tempcons.editing.adaptation import add_difference
 from tempcons.editing.editor_settings import TextTrainingConfig
 from tempcons.editing.editors import TextStyle
-from tempcons.editing.styles.from_text import (
-    CLOSED_STRENGTHS,
-    VideoStyleTraining,
-    brightness_loss,
-    exposure_gain,
-    eye_region,
-    structure_loss,
-)
+from tempcons.editing.styles.from_text import CLOSED_STRENGTHS, LR_FRACTION, VideoStyleTraining, exposure_gain
 from tempcons.editing.styles.generated import NoisyGenerator, generate_people
 from tempcons.editing.styles.portrait import AlignedPortrait
 from tempcons.errors import ConfigError
-from tempcons.faces import mesh
 from tempcons.faces.openings import lid_gaps
 from tempcons.networks.weights.assets import load_asset
 
 TRAINING = TextTrainingConfig(steps=4, batch=2, lr=0.02, lambda_direction=1.0)
-RED = TextStyle(source="green", target="red", training=TRAINING, first_layer=5, for_video=True)
+RED = TextStyle(source="green", target="red", training=TRAINING, first_layer=5, video_steps=1)
 
 
 def test_another_generator_is_refused(tmp_path):
-    with pytest.raises(ConfigError, match="for_video needs the default generator"):
+    with pytest.raises(ConfigError, match="video_steps needs the default generator"):
         RED.prepare(small_context(tmp_path))
-
-
-def test_a_closed_eye_may_change_its_tone_but_gets_no_white():
-    points = np.zeros((468, 3))
-    points[mesh.LEFT_EYE, :2] = 192, 240
-    points[mesh.RIGHT_EYE, :2] = 320, 240
-    window, lids = eye_region(points)
-    skin = torch.zeros(1, 3, 256, 256)
-    eye, brow = skin.clone(), skin.clone()
-    eye[..., 117:123, 90:102] = 1
-    brow[..., 98:102, 85:107] = -1
-    tone, white, dark_brow = (
-        structure_loss(skin[(..., *window)], image[(..., *window)], lids) for image in (skin - 0.5, eye, brow)
-    )
-    assert tone == 0
-    assert dark_brow < 0.2 * white
-
-
-def test_only_the_mean_brightness_of_the_face_is_held():
-    face = torch.zeros(8, 8)
-    face[:4] = 1
-    before = torch.zeros(1, 3, 8, 8)
-    assert brightness_loss(before, before + 0.6 * (1 - face), face) == 0
-    assert brightness_loss(before, before + 0.6 * face, face).item() == pytest.approx(np.log(0.9 / 0.6))
 
 
 @pytest.mark.parametrize(("white", "gain"), [(1.0, 1), (0.0, 2), (-1.0, 3)])
@@ -88,36 +56,40 @@ def test_the_blinks_of_the_training_are_closed_eyes(context):
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("people")  # they need the face mesh, which the stand-in hides
-def test_the_text_shows_at_both_sizes(context, tmp_path, monkeypatch):
+def test_the_steps_for_video_go_on_from_the_first_training(context, tmp_path, monkeypatch):
     stand_in_for_clip(tmp_path, monkeypatch)
-    trained = RED.prepare(context).trained
-    assert {name.rpartition(".conv")[0] for name in trained.tensors} == {"blocks.2", "blocks.3", "blocks.4"}
+    plain, for_video = (replace(RED, video_steps=steps).prepare(context).trained for steps in (0, 1))
+    assert plain.tensors.keys() == for_video.tensors.keys()
+    for name, start in plain.tensors.items():  # Adam's first step moves a weight by the learning rate
+        assert (for_video.tensors[name] - start).abs().max().item() == pytest.approx(
+            LR_FRACTION * TRAINING.lr, rel=0.02
+        )
     base = context.family.generator
-    styled = add_difference(base, trained, 1.0)
+    styled = add_difference(base, for_video, 1.0)
     code = context.family.mean_code[None]
     for size in 256, 512:
         face = slice(3 * size // 8, 5 * size // 8)
         red, green, _ = (styled.render_window(code, face, face, size) - base.render_window(code, face, face, size))[0]
-        assert (red - green).mean() > 0.03
+        assert (red - green).mean() > 0.1
 
 
 @pytest.mark.slow
-def test_the_losses_for_video_undo_a_style_that_breaks_them(context, people):
-    without_text = replace(RED, training=replace(TRAINING, steps=1, clip={"colours": 0.0}))
-
-    class LastStep(VideoStyleTraining):
-        global_step = 1
-
-    module = LastStep(context.family, [colour_model()], without_text, 0, people=people, first_layer=5)
-    module.on_fit_start()
-    weights = [weight for weight in module.network.parameters() if weight.requires_grad]
+def test_each_loss_for_video_undoes_a_style_that_breaks_it(context, people):
     random = torch.Generator().manual_seed(0)
-    changes = [0.2 * weight.std() * torch.randn(weight.shape, generator=random) for weight in weights]
-    for weight, change in zip(weights, changes, strict=True):
-        weight.data += change
+    start = {
+        name: 0.2 * weight.std() * torch.randn(weight.shape, generator=random)
+        for name, weight in context.family.generator.named_parameters()
+        if name.startswith(("blocks.3", "blocks.4")) and name.endswith(("conv1.weight", "conv2.weight"))
+    }
+    without_text = replace(RED, training=replace(TRAINING, clip={"colours": 0.0}))
+    module = VideoStyleTraining(context.family, [colour_model()], without_text, 0, people=people, start=start)
+    module.on_fit_start()
+    torch.testing.assert_close(module.result(), start)
+    weights = [module.network.network.get_parameter(name) for name in start]
     person = people.codes[:1], people[0]
     numbers = np.random.default_rng(0)
-    for loss in module.style_loss(*person, 256, numbers), module.blink_loss(*person, numbers):
-        gradients = torch.autograd.grad(loss, weights)
-        slope = sum((gradient * change).sum() for gradient, change in zip(gradients, changes, strict=True))
+    view = module.random_view(*person, 256, numbers)
+    for loss in module.style_loss(view), module.likeness_loss(view), module.blink_loss(*person, numbers):
+        gradients = torch.autograd.grad(loss, weights, retain_graph=True)
+        slope = sum((gradient * change).sum() for gradient, change in zip(gradients, start.values(), strict=True))
         assert slope > 0.5 * loss > 0
