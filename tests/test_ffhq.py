@@ -6,6 +6,7 @@ The runs use a simulated GPU, so that a tensor left on the wrong device fails he
 import json
 import math
 import pickle
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -142,6 +143,19 @@ def test_out_of_domain(base):
     assert "conv1.conv.weight" in tuned
     assert not [name for name in tuned if name.startswith(("style.", "convs.7.", "to_rgbs.3."))]
     assert "moved" not in metrics, "the paper's recipe has no motion step"
+
+
+@pytest.mark.gpu
+@pytest.mark.slow
+def test_files_replace_the_names_of_the_encoder_and_the_edit(base):
+    encoder, style = (shutil.copy(registry.entry(name).path, base) for name in ("restyle-psp-ffhq", "nada-elf"))
+    named = "edit=nada_elf", "inversion=restyle_psp", "phase=direct"
+    files = f"inversion.network={encoder}", f"edit.ffhq.weights={style}"
+    assert {"restyle-psp-ffhq", "nada-elf"}.isdisjoint(parsed("family=ffhq", *named, *files).official_weights())
+    *_, by_name = run(base, "names", *named)
+    *_, by_file = run(base, "files", *named, *files)
+    assert by_file.codes.equal(by_name.codes)
+    assert same_state(by_file.generator, by_name.generator.state_dict())
 
 
 @pytest.mark.gpu

@@ -12,11 +12,9 @@ from oracle_state import (
     filled,
     images,
     load_case,
-    manifest,
     manifest_state,
 )
 from torch import Tensor, nn
-from torchvision.models.optical_flow import raft_large, raft_small
 
 from tempcons.base.frames import to_frames
 from tempcons.networks.encoders import E4EEncoder, IRBackbone, ReStyleEncoder
@@ -26,7 +24,7 @@ from tempcons.networks.raft import RaftFlow
 from tempcons.networks.stylegan2 import CHANNELS, Generator
 from tempcons.networks.training.losses import nearby_codes
 from tempcons.networks.weights.layouts import generator_settings, recognise
-from tempcons.networks.weights.load import build_generator, inspect, load_generator
+from tempcons.networks.weights.load import build_generator, inspect, load_generator, load_raft
 
 pytestmark = pytest.mark.filterwarnings("ignore::UserWarning")
 
@@ -167,20 +165,13 @@ def _check_state(state: dict[str, Tensor], case: Case) -> None:
     assert all(torch.equal(state[key], value) for key, value in expected.items())
 
 
-def torchvision_raft(size: str, state: dict[str, Tensor]) -> nn.Module:
-    """Load the original RAFT weights into torchvision's network, using the recorded key mapping."""
-    names = manifest("raft_key_mapping")["sizes"][size]["map"]
-    network = on_meta(lambda: (raft_large if size == "large" else raft_small)(weights=None))
-    network.load_state_dict({names[key]: state[key] for key in names}, assign=True)
-    return network.eval()
-
-
 @pytest.mark.parametrize("path", [*cases("raft_large"), *cases("raft_small")])
-def test_oracle_raft(path: Path) -> None:
+def test_oracle_raft(path: Path, tmp_path: Path) -> None:
     case = load_case(path)
     size = "large" if "large" in path.name else "small"
     state = fill_by_rule(manifest_state(f"manifest_raft_{size}_original"), case.info["state_rule"])
-    network = torchvision_raft(size, state)
+    torch.save(state, tmp_path / "raft.pth")
+    network = load_raft(tmp_path / "raft.pth")
     first = images(case.inputs["image1_uint8"])
     second = images(case.inputs["image2_uint8"])
     updates = case.number_in_calls("iters")

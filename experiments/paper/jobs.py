@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from itertools import product
 from pathlib import Path
@@ -33,6 +34,9 @@ IN_DOMAIN = {
     "depp": "ravdess_surprised",
 }
 EDITS = {"table1": OUT_OF_DOMAIN, "table2": IN_DOMAIN, "table3": OUT_OF_DOMAIN | IN_DOMAIN}
+# The paper as it is written, with the published RAFT. Only the inversion's and the edit's networks are stand-ins.
+AS_WRITTEN = "recipe=paper_literal", "flow=raft_small"
+ALONE = "compare=null", "baselines=[]", "metrics.controls=false"
 SEEDS = range(3)
 # The clip of each edit in the table of the default inversion. The recipe was tuned on the first three.
 CASES = {
@@ -85,12 +89,33 @@ def sweep_job(options: Options, name: str, clip: str, settings: Sequence[str], *
     )
 
 
-def edit_jobs(experiment: str, options: Options) -> Iterator[Job]:
-    """One of the paper's tables: each of its edits on the excerpt of one clip."""
+def excerpt_settings(experiment: str, options: Options) -> Iterator[tuple[str, str, list[str]]]:
+    """Yield the name, clip and settings of each edit and seed in one of the paper's tables."""
     for seed, (edit, clip) in product(range(options.repeats), EDITS[experiment].items()):
         settings = [f"experiment={experiment}", f"edit={edit}", f"seed={seed}"]
         settings += [f"clip.start={STARTS[clip]}", f"clip.num_frames={EXCERPT_FRAMES}"]
-        yield sweep_job(options, f"{edit}-{seed}", clip, settings)
+        yield f"{edit}-{seed}", clip, settings
+
+
+def edit_jobs(experiment: str, options: Options) -> Iterator[Job]:
+    """One of the paper's tables: each of its edits on the excerpt of one clip."""
+    for name, clip, settings in excerpt_settings(experiment, options):
+        yield sweep_job(options, name, clip, settings)
+
+
+def compared_jobs(experiment: str, options: Options) -> Iterator[Job]:
+    """Table 1 or 2. The paper as written aligns the frames differently, so it has runs of its own."""
+
+    def read(job: Job, folder: Path) -> Iterator[Row]:
+        [manifest] = folder.glob(f"{SWEEPS}/*/*/manifest.json")
+        weights = json.loads(manifest.read_text(encoding="utf-8"))["weights"]
+        [raft] = (record for record in weights if record["name"] == "raft-small")
+        return (row | {"raft": f"SHA-256 {raft['sha256'][:8]}"} for row in job.read(folder))
+
+    yield from edit_jobs(experiment, options)
+    for name, clip, settings in excerpt_settings(experiment, options):
+        job = sweep_job(options, f"{name}-as_written", clip, [*settings, *AS_WRITTEN, *ALONE])
+        yield replace(job, read=partial(read, job))
 
 
 def case_jobs(cases: Mapping[str, str], settings: Sequence[str], options: Options) -> Iterator[Job]:

@@ -17,18 +17,25 @@ TEXT_MODEL_WEIGHTS = ("siglip-text", "siglip-pieces")  # the text encoder and it
 class FileEditor(Editor):
     """An editor that reads weights."""
 
-    weights: str = ""  # the name of bundled or published weights
+    weights: str = ""  # the name of bundled or published weights, or the path of a file
     # The path of the user's own weights. If ``weights`` is set too, the file takes precedence only for a style.
     file: str | None = None
 
     def __post_init__(self) -> None:
         if self.file is not None and not Path(self.file).is_file():
             raise ConfigError("edit", f"no file {self.file}", "set edit.file to a path")
+        if registry.is_path(self.weights):
+            registry.find_file(self.weights)
 
     @property
     def uses_file(self) -> bool:
         """Whether ``file`` is read rather than ``weights``."""
         return not self.weights or (self.file is not None and self.domain == "out")
+
+    @property
+    def is_bundled(self) -> bool:
+        """Whether the weights that are read come with the package."""
+        return not (self.uses_file or self.weights in registry.entries() or registry.is_path(self.weights))
 
     def downloads(self) -> list[str]:
         return [self.weights] if self.weights in registry.entries() and not self.uses_file else []
@@ -40,7 +47,7 @@ class FileEditor(Editor):
             TempconsError: there is neither.
         """
         if not self.uses_file:
-            return registry.require_file(self.weights), [registry.record(self.weights)]
+            return registry.find_file(self.weights), [registry.find_record(self.weights, type(self).__name__)]
         if self.file is None:
             raise ConfigError("edit", f"the editor {type(self).__name__} has no weights", "set edit.file to a path")
         return Path(self.file), [registry.own_record(Path(self.file), type(self).__name__)]
@@ -71,7 +78,7 @@ class TextTrainingConfig:
     lambda_global: float = 0.0  # global CLIP loss towards ``edit.target`` (StyleCLIP)
     lambda_l2: float = 0.0  # mean squared change of the codes; only for a mapper
     schedule: Schedule = "constant"  # how the learning rate changes over the steps
-    clip: dict[str, float] = field(default_factory=lambda: {STYLE_CLIP: 1.0})  # loss weight of each CLIP model
+    clip: dict[str, float] = field(default_factory=lambda: {STYLE_CLIP: 1.0})  # loss weight by CLIP name or file
 
     def __post_init__(self) -> None:
         for name, low in {"steps": 1, "batch": 1, "lambda_direction": 0, "lambda_global": 0, "lambda_l2": 0}.items():
@@ -93,4 +100,4 @@ class TrainedEditor(TextEditor):
         from tempcons.networks.clip import require_package
 
         require_package()
-        return list(self.training.clip)
+        return [name for name in self.training.clip if not registry.is_path(name)]

@@ -174,13 +174,13 @@ def train_towards_text(
     trainer = context.trainer.alone()
     seed = context.seed
     training = editor.training
-    paths = registry.require(training.clip)
+    paths = {name: registry.find_file(name) for name in training.clip}
     kind = type(editor).__name__
     depends = {
         "texts": [editor.source, editor.target],
         "training": asdict(training),
         "network": [kind, hash_function(module_type), options],
-        "clip": [registry.record(name)["sha256"] for name in training.clip],
+        "clip": [registry.find_record(name, "clip")["sha256"] for name in training.clip],
         "libraries": library_versions(["open-clip-torch"]),
         "trainer": trainer.cache_key(),
         "seed": seed,

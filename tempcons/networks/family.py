@@ -1,6 +1,7 @@
 """A model family: a generator with its encoder, flow networks and perceptual network."""
 
 import logging
+import os
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
@@ -109,12 +110,13 @@ def load_family(
         encoder_network, encoder_files = load_own_encoder()
         files += encoder_files + [load_asset(name).record for name in ENCODER_ASSETS]
     elif encoder is not None:
-        encoder_network = load_encoder(paths[ENCODERS[encoder]], layouts.size_for_rows(generator.n_latent))
+        weights = ENCODERS.get(encoder, encoder)
+        encoder_network = load_encoder(registry.find_file(weights), layouts.size_for_rows(generator.n_latent))
+        files += [registry.find_record(weights, ENCODER)]
     flow, flow_files = load_flow(config.flow)
     measuring, measuring_files = load_flow(config.measuring_flow) if config.measuring_flow else (flow, [])
     second_flow, second_files = load_flow(config.second_flow) if config.second_flow else (None, [])
-    # Exclude the flow networks, so that changing one doesn't invalidate the inversion.
-    encoder_downloads = [record for record in downloads if record["name"] in ENCODERS.values()]
+    records = [*files, *flow_files, *measuring_files, *second_files]
     mean_code, sample_codes, alpha_interp = code_distribution(generator, mean)
     return Family(
         name=config.name,
@@ -130,9 +132,10 @@ def load_family(
         measuring_flow=measuring,
         second_flow=second_flow,
         device=device,
-        records=[*files, *flow_files, *measuring_files, *second_files, *downloads],
+        records=[*records, *(record for record in downloads if record not in records)],
         keys={
-            "networks": [generator.size, *generator_key, *file_hashes([*files, *encoder_downloads])],
+            # Without the flow networks, so that changing one doesn't invalidate the inversion.
+            "networks": [generator.size, *generator_key, *file_hashes(files)],
             "generator": generator_key,
             "perceptual": LPIPS,
             "flow": [component_key(config.flow), file_hashes(flow_files)],
@@ -258,6 +261,9 @@ def load_lpips() -> FeatureDistance:
 
 
 def load_flow(config: FlowConfig) -> tuple[FlowNetwork, Records]:
-    """Load a flow estimator, and return it with the manifest record of its weights if they are bundled."""
-    records = [load_asset(config.weights).record] if config.weights in list_assets() else []
-    return config.network.build(FlowNetwork), records
+    """Load a flow estimator, and return it with the manifest record of its weights, if it has any."""
+    network: FlowNetwork = config.network.build(FlowNetwork)
+    if config.weights in list_assets():
+        return network, [load_asset(config.weights).record]
+    has_file = config.weights in registry.entries() or os.path.isfile(os.path.expanduser(config.weights))
+    return network, [registry.find_record(config.weights, layouts.RAFT)] if has_file else []

@@ -1,5 +1,6 @@
 """Training towards a text prompt, with a small stand-in for CLIP."""
 
+import shutil
 from dataclasses import replace
 from typing import Any
 
@@ -7,17 +8,18 @@ import pytest
 import pytorch_lightning as pl
 import torch
 from small_family import one_edit, small_clip, small_context, small_family, stand_in_for_clip
-from tiny import sample_codes, tiny_generator, tiny_mobile
+from tiny import same_state, sample_codes, tiny_generator, tiny_mobile
 
 from tempcons.base.cache import Cache
 from tempcons.editing import text
 from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import edit
-from tempcons.editing.editor_settings import TextTrainingConfig
+from tempcons.editing.editor_settings import STYLE_CLIP, TextTrainingConfig
 from tempcons.editing.text import MIN_CHANGE_NORM, directional_loss, global_loss
 from tempcons.errors import ConfigError, WeightsError
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.weights import registry
 
 pytestmark = pytest.mark.slow
 
@@ -63,6 +65,13 @@ def run(config: EditConfig, cache: Cache, seed: int = 0, generator: FaceGenerato
         family = replace(family, generator=generator)
     context = small_context(cache, family, seed=seed)
     return edit(*small_clip(family), with_editor(config, config.editor.prepare(context)), context)
+
+
+def test_a_file_replaces_the_name_of_clip(cache, tmp_path):
+    path = shutil.copy(registry.require_file(STYLE_CLIP), tmp_path / "mine.safetensors")
+    own = towards("red", steps=2, clip={str(path): 1.0})
+    assert own.official_weights() == []
+    assert same_state(run(own, cache).generator, run(towards("red", steps=2), cache).generator.state_dict())
 
 
 @torch.no_grad()

@@ -16,6 +16,12 @@ CLIP = "clip.path"
 GLOB = r"glob\((.*)\)"
 # Settings that name a user's file or folder.
 FILES = (CLIP, "align.landmarks_path", "edit.file", "edit.examples", "family.generator", "codes")
+# Settings that take the name of weights, or the path of a file.
+WEIGHTS = (
+    *(f"{part}.weights" for part in ("edit", "flow", "family.flow", "family.measuring_flow", "family.second_flow")),
+    "inversion.network",
+    "family.inversion.encoder",
+)
 TEXTS = ("edit.source", "edit.target")
 STACKS = ("edit", "edit.stack")
 LISTS = (*STACKS, "people")
@@ -46,11 +52,11 @@ def quote_argument(argument: str, is_sweep: bool = False) -> str:
     prefix, name, _, value = Argument.parse(argument)
     if not prefix and name in LISTS and (listed := re.fullmatch(r"\[([^][]+)\]", value)) and not is_parsable(argument):
         return f"{name}=[{','.join(quoted(text.strip()) for text in listed[1].split(','))}]"
-    if not value or name not in FILES + TEXTS:
+    if not value or name not in FILES + WEIGHTS + TEXTS:
         return argument
     if name == CLIP and re.fullmatch(GLOB, value):  # Hydra would search the options of a group, and not files
         return f"{prefix}{name}={QuotedString(value, Quote.single).with_quotes()}"
-    to_quote = _files_to_quote if name in FILES else _prompts_to_quote
+    to_quote = _prompts_to_quote if name in TEXTS else _files_to_quote
     values = to_quote(argument, value, is_sweep)
     return f"{prefix}{name}={','.join(map(quoted, values))}" if values else argument
 

@@ -38,7 +38,9 @@ def resolve_settings(
         if TARGET in entries:
             raise ConfigError("config", f"{group}.{TARGET} has no name", f"nest it, as in {group}.NAME.{TARGET}")
     if flow := composed.pop("flow", None):  # the group replaces the family's network, without merging its arguments
-        composed["family"]["flow"] = {"size": composed["family"]["flow"].get("size")} | flow
+        own = composed["family"]["flow"]
+        typed = {name: own[name] for name in flow if f"family.flow.{name}" in origin.typed_settings}
+        composed["family"]["flow"] = {"size": own.get("size")} | flow | typed
     make_importable((component.target for component in components_in(composed)), origin.folders)
     return raw | {"family": raw["family"] | {"recipes": composed["family"].get("recipes", {})}}, composed
 

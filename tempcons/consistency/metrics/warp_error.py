@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from itertools import pairwise
+from pathlib import Path
 from typing import Any
 
 import torch
@@ -16,16 +17,23 @@ from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, ValueRange, 
 from tempcons.consistency.metrics.video_layout import Video, as_clips
 from tempcons.networks.flow import DISFlow, FarnebackFlow, FlowNetwork, move_networks
 from tempcons.networks.weights.flow import pretrained_raft
+from tempcons.networks.weights.registry import is_path
 
+RAFT_UPDATES = 20  # as in the paper's released code
 FLOWS: dict[str, Callable[[], FlowNetwork]] = {
     "dis": DISFlow,
     "farneback": FarnebackFlow,
     "raft": partial(pretrained_raft, "flow"),
-    "raft-large": partial(pretrained_raft, "raft-large", 20),
+    **{name: partial(pretrained_raft, name, RAFT_UPDATES) for name in ("raft-small", "raft-large")},
 }
 MIN_SIDE = 12  # px; DIS refuses smaller images
 
 Frame = list[Tensor]  # a video's frame (1, 3, H, W) in [-1, 1], followed by that of its source if there is one
+
+
+def named_flow(name: str) -> FlowNetwork:
+    """Return the flow of one of the ``FLOWS``, or of a RAFT checkpoint; WeightsError if that can't be loaded."""
+    return FLOWS[name]() if name in FLOWS else pretrained_raft(name, RAFT_UPDATES)
 
 
 class WarpError(Metric):
@@ -45,14 +53,15 @@ class WarpError(Metric):
     The result has no gradient. For a loss, use :func:`tempcons.e_warp`.
 
     Args:
-        flow: "dis", "farneback", "raft" (the small bundled one), "raft-large" (a download), or a ``FlowNetwork``.
+        flow: "dis", "farneback", "raft" (the bundled one), the downloads "raft-small" and "raft-large", the path of a
+            RAFT checkpoint, or a ``FlowNetwork``.
         value_range: the values of black and white; by default (-1, 1). Pixels of 8 bits are read as (0, 255).
         size: larger frames are reduced to this longer side in px. None measures at the video's size.
         kwargs: for ``torchmetrics.Metric``.
 
     Raises:
         ValueError: an unknown flow, or an empty range.
-        TempconsError: the weights of "raft-large" haven't been downloaded.
+        TempconsError: RAFT's weights can't be downloaded or read.
 
     Example:
         >>> import tempcons, torch
@@ -73,19 +82,20 @@ class WarpError(Metric):
 
     def __init__(
         self,
-        flow: str | FlowNetwork = "dis",
+        flow: str | Path | FlowNetwork = "dis",
         value_range: ValueRange | None = None,
         size: int | None = None,
         **kwargs: Any,
     ) -> None:
         super().__init__(**kwargs)
-        if isinstance(flow, str) and flow not in FLOWS:
-            raise ValueError(f"flow must be a FlowNetwork or one of {', '.join(FLOWS)}, got {flow!r}")
+        flow = str(flow) if isinstance(flow, Path) else flow
+        if isinstance(flow, str) and flow not in FLOWS and not is_path(flow):
+            raise ValueError(f"flow must be a FlowNetwork, a checkpoint, or one of {', '.join(FLOWS)}, got {flow!r}")
         if value_range is not None and not value_range[0] < value_range[1]:
             raise ValueError(f"value_range must be (black, white), such as (0, 1), got {value_range}")
         # As a submodule, RAFT would enter the user's checkpoints, and follow their model's half() and train().
         with _in_float32():
-            vars(self)["flow"] = FLOWS[flow]() if isinstance(flow, str) else flow
+            vars(self)["flow"] = named_flow(flow) if isinstance(flow, str) else flow
         self.value_range = value_range
         self.size = size
         self.add_state("errors", torch.zeros(2, dtype=torch.float32), dist_reduce_fx="sum")

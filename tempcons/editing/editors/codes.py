@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING
 from tempcons.editing.editor import Edit, Editor
 from tempcons.editing.editor_settings import TEXT_MODEL_WEIGHTS, FileEditor, TextEditor, TrainedEditor
 from tempcons.errors import check_number
-from tempcons.networks.weights import registry
 
 if TYPE_CHECKING:
     from torch import Tensor
@@ -45,7 +44,7 @@ class Direction(FileEditor, CodeEditor):
         from tempcons.editing.directions import bundled_direction, to_w_plus
         from tempcons.networks.weights.load import load_tensor
 
-        if self.weights and self.weights not in registry.entries():
+        if self.is_bundled:
             direction, files = bundled_direction(self.weights)
         else:
             path, files = self.find_weights()

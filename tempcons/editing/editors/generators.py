@@ -88,7 +88,7 @@ class Style(FileEditor):
         from tempcons.editing.styles.file import decode_style, read_style
         from tempcons.networks.weights.assets import load_asset
 
-        if self.uses_file:
+        if not self.is_bundled:
             return style_edit(read_style(self.find_weights()[0], family.name), strength)
         return style_edit(decode_style(load_asset(self.weights, "generator_difference"), family.name), strength)
 

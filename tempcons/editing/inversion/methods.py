@@ -5,11 +5,14 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING
 
 from tempcons.base.cache import component_key
 from tempcons.editing.inversion.interface import Inversion
 from tempcons.editing.inversion.settings import JointConfig, NoiseConfig, PivotalConfig, ProjectionConfig
+from tempcons.errors import ConfigError, near_names
+from tempcons.networks.weights.registry import find_file, is_path
+from tempcons.networks.weights.settings import ENCODERS
 
 if TYPE_CHECKING:
     from torch import Tensor
@@ -24,7 +27,14 @@ if TYPE_CHECKING:
 class Encoder(Inversion):
     """The codes of an encoder, frame by frame."""
 
-    network: Literal["encoder", "e4e", "restyle_psp", "restyle_e4e"] = "encoder"  # only "encoder" is bundled
+    network: str = "encoder"  # "encoder" is bundled; or "e4e", "restyle_psp", "restyle_e4e", or a checkpoint of those
+
+    def __post_init__(self) -> None:
+        names = ["encoder", *ENCODERS]
+        if is_path(self.network):
+            find_file(self.network)
+        elif self.network not in names:
+            raise ConfigError("config", f"inversion.network = {self.network!r}", near_names(self.network, names))
 
     @property
     def encoder(self) -> str:

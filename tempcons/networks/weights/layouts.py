@@ -16,6 +16,7 @@ GENERATOR, RAFT, MAPPER = "stylegan2", "raft", "styleclip-mapper"
 E4E, RESTYLE_PSP, RESTYLE_E4E = "e4e", "restyle-psp", "restyle-e4e"
 TRANSFORMER, CLIP, SIGLIP = "latent-transformer", "clip", "siglip-text"
 TRUNK, COMPONENTS, TENSOR = "image-features", "ganspace", "tensor"
+AUTHORS_RAFT_SMALL, AUTHORS_RAFT_LARGE = "raft-small-original", "raft-large-original"
 MOBILE_GENERATOR, RESULT = "mobilestylegan", "a run's result"
 # For each network, the name of a tensor that only it has.
 SIGNATURE_KEYS = {
@@ -24,6 +25,8 @@ SIGNATURE_KEYS = {
     "codes.varies": RESULT,
     "latlayer1.weight": E4E,
     "feature_encoder.convnormrelu.0.weight": RAFT,
+    "update_block.gru.convz.weight": AUTHORS_RAFT_SMALL,
+    "update_block.gru.convz1.weight": AUTHORS_RAFT_LARGE,
     "course_mapping.mapping.1.weight": MAPPER,
     "medium_mapping.mapping.1.weight": MAPPER,
     "fine_mapping.mapping.1.weight": MAPPER,

@@ -27,6 +27,7 @@ from tempcons.networks.weights import layouts
 from tempcons.networks.weights.assets import load_asset
 from tempcons.networks.weights.layouts import Checkpoint, State, count_layers, generator_settings, recognise
 from tempcons.networks.weights.pickles import as_tensor, read_pickle
+from tempcons.networks.weights.raft_names import to_torchvision
 
 if TYPE_CHECKING:  # each loader imports its own network, so that a caller loads only those that it uses
     from torchvision.models.optical_flow import RAFT
@@ -185,12 +186,13 @@ def load_mapper(path: Path, n_latent: int) -> LevelsMapper:
 
 
 def load_raft(path: Path) -> RAFT:
-    """Load RAFT, large or small, from torchvision's file."""
+    """Load RAFT, large or small, from a file of torchvision or of RAFT's authors."""
     from torchvision.models.optical_flow import raft_large, raft_small
 
-    with open_checkpoint(path, layouts.RAFT) as contents:
-        is_large = "mask_predictor.conv.weight" in contents.state
-        return load_into((raft_large if is_large else raft_small)(weights=None), contents.state)
+    with open_checkpoint(path, layouts.RAFT, layouts.AUTHORS_RAFT_SMALL, layouts.AUTHORS_RAFT_LARGE) as contents:
+        state = contents.state if contents.kind == layouts.RAFT else to_torchvision(contents.state)
+        is_large = "mask_predictor.conv.weight" in state
+        return load_into((raft_large if is_large else raft_small)(weights=None), state)
 
 
 def load_latent_transformer(path: Path) -> LatentTransformerNetwork:

@@ -287,25 +287,31 @@ siglip-pieces:
   page: https://huggingface.co/timm/ViT-B-16-SigLIP
   sources: [https://huggingface.co/timm/ViT-B-16-SigLIP/resolve/41f575766f40e752fdd1383e9565b7f02388c1c4/tokenizer.json]
 
-raft-large: &torchvision
+.torchvision: &torchvision
+  when_needed: true
+  licence: BSD-3-Clause
+  page: https://github.com/pytorch/vision
+
+raft-large:
+  <<: *torchvision
   what: RAFT trained on FlyingChairs and FlyingThings (the authors' raft-things)
   file: raft_large_C_T_V1-22a6c225.pth
   kind: raft
+  other_kind: raft-large-original
   sha256: "22a6c225"
-  licence: BSD-3-Clause
-  page: https://github.com/pytorch/vision
   sources: [https://download.pytorch.org/models/raft_large_C_T_V1-22a6c225.pth]
 raft-small:
   <<: *torchvision
   what: small RAFT trained on FlyingChairs and FlyingThings
   file: raft_small_C_T_V1-ad48884c.pth
+  kind: raft
+  other_kind: raft-small-original
   sha256: ad48884c
   sources: [https://download.pytorch.org/models/raft_small_C_T_V1-ad48884c.pth]
 alexnet:
   <<: *torchvision
   what: AlexNet's convolutions, for LPIPS
   file: alexnet.safetensors
-  when_needed: true
   kind: image-features
   sha256: 9f97fd313f4da83dbe6bbfbe6effca1241de9edfcd7c53386261ed9697286dd9
   sources:

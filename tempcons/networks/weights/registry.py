@@ -41,6 +41,7 @@ class Entry:
     when_needed: bool = False  # whether a run that needs the file downloads it automatically
     first_bytes_sha256: str | None = None  # the hash of the leading bytes as published, before any conversion
     in_torch_cache: bool = False  # its own package keeps it in PyTorch's cache, from where it is copied
+    other_kind: str | None = None  # a file of this kind may replace the published one, whatever its hash
 
     @property
     def path(self) -> Path:
@@ -112,6 +113,31 @@ def require_file(name: str) -> Path:
     return require([name])[name]
 
 
+def is_path(weights: str) -> bool:
+    """Whether a setting gives the path of a file. The names of weights have no suffix and no folder."""
+    return any(character in weights for character in ("/", os.sep, "."))
+
+
+def find_file(weights: str) -> Path:
+    """Return the file that a setting gives by its path, or by the name of published weights.
+
+    Raises:
+        WeightsError: there is no such file or name, or the weights haven't been downloaded.
+    """
+    if not is_path(weights):
+        return require_file(weights)
+    path = Path(os.path.expanduser(weights))
+    if not path.is_file():
+        raise WeightsError("weights", f"no file {weights}", "give a file's path, or a name from: tempcons weights list")
+    return path
+
+
+def find_record(weights: str, kind: str) -> dict[str, str]:
+    """Return the manifest record of :func:`find_file`'s file; ``kind`` describes a user's own."""
+    path = find_file(weights)
+    return own_record(path, kind) if is_path(weights) else record(weights)
+
+
 def verified_file(name: str) -> Path:
     """Return the path of one file. Raise WeightsError if it is missing, or differs from the published one."""
     path = require_file(name)
@@ -155,7 +181,7 @@ def own_record(path: Path, kind: str) -> dict[str, str]:
 def verify(item: Entry, path: Path) -> str:
     """Compare a file's SHA-256 with the published one of ``item``, and return it.
 
-    If no hash is published, the file's contents are checked instead.
+    If no hash is published, or the file is of the entry's ``other_kind``, its contents are checked instead.
 
     Raises:
         WeightsError: the file is damaged, or is not ``item``.
@@ -164,7 +190,9 @@ def verify(item: Entry, path: Path) -> str:
     published = item.sha256 or ""
     try:
         if not published and item.kind is not None:
-            _check_contents(item, path, sha256)
+            _check_contents(item, path, sha256, item.kind)
+        elif item.other_kind and not sha256.startswith(published):
+            _check_contents(item, path, sha256, item.other_kind)
         else:
             _check_hash(item, path, sha256, published)
     except WeightsError as error:
@@ -189,8 +217,8 @@ def _check_hash(item: Entry, path: Path, sha256: str, published: str) -> None:
         raise WeightsError("weights", f"{path} is not {item.name}: SHA-256 {sha256[:8]}, {published[:8]} expected")
 
 
-def _check_contents(item: Entry, path: Path, sha256: str) -> None:
-    """Raise WeightsError unless a file contains the network of ``item``; a passed check is cached by hash."""
+def _check_contents(item: Entry, path: Path, sha256: str, kind: str) -> None:
+    """Raise WeightsError unless a file contains ``item`` as this ``kind``; a passed check is cached by hash."""
     checked_path = weights_folder() / CHECKED
     checked = json.loads(checked_path.read_text(encoding="utf-8")) if checked_path.is_file() else {}
     if checked.get(item.name) == sha256:
@@ -198,7 +226,9 @@ def _check_contents(item: Entry, path: Path, sha256: str) -> None:
     from tempcons.networks.weights.load import inspect  # torch takes seconds to load
 
     contents = inspect(path)
-    if contents.kind != item.kind or item.resolution not in (None, contents.resolution):
+    if contents.kind == item.kind != kind:  # the published layout, of which only one file is right
+        _check_hash(item, path, sha256, item.sha256 or "")
+    if contents.kind != kind or item.resolution not in (None, contents.resolution):
         size = f" for {contents.resolution} px" if contents.resolution else ""
         raise WeightsError("weights", f"{path} is not {item.name}: it holds {contents.kind}{size}")
     # PyTorch doesn't verify the archive's checksums.

@@ -14,7 +14,7 @@ from tempcons.base.cache import Cache, write_json
 from tempcons.base.frames import Frames
 from tempcons.consistency.metrics.evaluate import RELATIVE, Evaluator, VideoMetrics, blank_frames, check_same_clip
 from tempcons.consistency.metrics.quality import Distance
-from tempcons.consistency.metrics.warp_error import FLOWS, MIN_SIDE
+from tempcons.consistency.metrics.warp_error import MIN_SIDE, named_flow
 from tempcons.consistency.monitoring.measuring import omissions
 from tempcons.errors import ConfigError, InputError, check_number, id_ranges
 from tempcons.networks.family import load_lpips
@@ -46,7 +46,7 @@ def run(arguments: argparse.Namespace) -> None:
     check_number("--size", arguments.size, MIN_SIDE)
     if arguments.out is not None:
         arguments.out.mkdir(parents=True, exist_ok=True)
-    flows = [FLOWS[name]() for name in arguments.flow]
+    flows = [named_flow(name) for name in arguments.flow]
     lpips = load_lpips() if arguments.reference else None
     names = [Path(video).name for video in arguments.videos]
     if len(set(names)) < count:

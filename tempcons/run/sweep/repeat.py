@@ -24,9 +24,10 @@ from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.migration import is_gone, renew, with_current_targets
 from tempcons.base.settings.old_names import CHOICES, FORMER_DEFAULTS, INVERSIONS, NOT_RESTORED, SINCE_MOBILE_PTI
 from tempcons.base.settings.per_person import SHARED
-from tempcons.base.settings.quoting import FILES, override_values, quoted
+from tempcons.base.settings.quoting import FILES, WEIGHTS, override_values, quoted
 from tempcons.base.settings.saved_run import SavedRun, find_saved_config, load_saved_run
 from tempcons.errors import ConfigError
+from tempcons.networks.weights.registry import is_path
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.nested_settings import flattened, format_value
@@ -183,25 +184,27 @@ def _differences(wanted: dict[str, Any], actual: dict[str, Any], prefix: str = "
 def _moved_files(saved: SavedRun) -> Iterator[str]:
     """Yield absolute paths for the files that were given relative to another working directory."""
     values = flattened(saved.values)
-    for name in FILES:
-        if path := _moved_path(values.get(name), saved):
+    for name in FILES + WEIGHTS:
+        if path := _moved_path(name, values.get(name), saved):
             yield f"++{name}={quoted(path)}"
 
 
 def _with_moved_files(override: str, saved: SavedRun) -> str:
     """Like :func:`_moved_files`, for an override that sweeps files."""
     argument = Argument.parse(override)
-    if argument.name not in FILES or not swept_settings([override]):
+    if argument.name not in FILES + WEIGHTS or not swept_settings([override]):
         return override
     values = override_values(override)
-    paths = [_moved_path(value, saved) or value for value in values]
+    paths = [_moved_path(argument.name, value, saved) or value for value in values]
     return override if paths == values else f"{argument.key}={','.join(map(_format_scalar, paths))}"
 
 
-def _moved_path(path: Any, saved: SavedRun) -> str | None:
+def _moved_path(setting: str, path: Any, saved: SavedRun) -> str | None:
     """Return the absolute path of what the run found relative to another working directory, or else None."""
     directory = Path(saved.runtime.get("cwd", Path.cwd()))
     if not path or directory == Path.cwd() or os.path.isabs(str(path)):
+        return None
+    if setting in WEIGHTS and not is_path(str(path)):
         return None
     return str(directory / str(path)) if os.path.exists(directory / str(path)) else None
 
