@@ -50,7 +50,10 @@ class TextImageModel(nn.Module):
         """(B, C) features of unit length of images (B, 3, H, W) in [-1, 1]."""
         resized = F.interpolate((images + 1) / 2, (self.size, self.size), mode="bicubic", antialias=True)
         mean, std = images.new_tensor([MEAN, STD])[..., None, None]
-        return F.normalize(self.network.encode_image((resized - mean) / std), dim=1)
+        normalised = (resized - mean) / std
+        # For a batch, a CPU's attention multiplies each token separately, and in bfloat16 copies the weights for each.
+        batches = normalised.split(1) if images.is_cpu else [normalised]
+        return F.normalize(torch.cat([self.network.encode_image(batch) for batch in batches]), dim=1)
 
     @torch.no_grad()
     def prompted(self, text: str) -> Tensor:
