@@ -38,7 +38,7 @@ from tempcons.networks.weights.assets import Asset, load_asset
 from tempcons.run.preflight import prepare_run
 
 TEXT = "3D Render in the Style of Pixar"  # StyleGAN-NADA's own text for this style
-VIDEO_STEPS, DETAIL_STEPS, DETAIL_PEOPLE = 40, 200, 44
+VIDEO_STEPS, DETAIL_STEPS, DETAIL_PEOPLE = 80, 200, 44
 EYE_MARGIN = 0.015  # the style enlarges the eyes by about this fraction of the image's side
 LAMBDA_COLD, LAMBDA_TINT = 0.5, 5.0
 # The bilateral filter that removes grain from the targets at 512 px: its sigmas in grey levels and in px.

@@ -16,6 +16,7 @@ from torch import Tensor, nn
 
 from tempcons.base.arrays import blur, resized_square
 from tempcons.base.frames import to_frames
+from tempcons.base.resample import Window
 from tempcons.base.runtime.progress import track
 from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA
 from tempcons.compositing.style_layer.frame_filter import CROP_PX
@@ -95,6 +96,16 @@ class NoisyGenerator(nn.Module):
             noise = learned.get(maps.shape[1])
             values = plain if noise is None else noise_at(noise, code[:, -1].to(noise)).permute(0, 2, 3, 1)
             maps.data = values.expand_as(maps).contiguous().to(maps)
+
+    def copy_noise(self, other: "NoisyGenerator") -> None:
+        """Set the noise that another copy of the generator has."""
+        for maps, others in zip(self.maps, other.maps, strict=True):
+            maps.data = others.data.clone()
+
+    def render_window(self, code: Tensor, window: Window, size: int) -> Tensor:
+        """Render a window (1, 3, h, w) of a code's image of ``size`` px. Only the default generator can."""
+        assert isinstance(self.network, MobileStyleGAN)
+        return self.network.render_window(code, *window, size)
 
     @torch.no_grad()
     def render(self, code: Tensor) -> np.ndarray:

@@ -20,6 +20,7 @@ from tempcons.networks.mobile_stylegan import HEAD_SIZE
 
 EYES_EXTENT = 0.1, 0.24  # half the height and half the width of the window around both eyes, as fractions of the side
 EYE_RADII = 0.035, 0.06  # the vertical and horizontal radius of a closed eye with its lids, as fractions of the side
+MOUTH_EXTENT, MOUTH_RADII = (0.1, 0.14), (0.04, 0.08)  # the same for the mouth
 TONE_SIGMA = 1 / 32  # a change of colour that is smoother than this blur, as a fraction of the side, is no structure
 FREE_CHANGE = 0.1  # a change of the log colour up to this is none either, so that lids can share the skin's style
 BLACK = 0.1  # added before the logarithm of a colour in [0, 1], so that noise in the shadows counts little
@@ -45,14 +46,23 @@ class FaceView:
 
 def eye_region(points: np.ndarray) -> tuple[Window, Tensor]:
     """Return a window around both eyes of a mesh (468, 3) at ``CROP_PX``, and their mask in it, at ``HEAD_SIZE``."""
-    eyes = np.array([points[eye, :2].mean(0) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE)]) / CROP_PX
+    eyes = np.array([points[eye, :2].mean(0) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE)])
+    return _region(eyes / CROP_PX, EYE_RADII, EYES_EXTENT)
+
+
+def mouth_region(points: np.ndarray) -> tuple[Window, Tensor]:
+    """Return the like of :func:`eye_region` for the mouth."""
+    return _region(points[mesh.INNER_LIPS, :2].mean(0, keepdims=True) / CROP_PX, MOUTH_RADII, MOUTH_EXTENT)
+
+
+def _region(centres: np.ndarray, radii: tuple[float, float], extent: tuple[float, float]) -> tuple[Window, Tensor]:
     axis = torch.arange(HEAD_SIZE) / HEAD_SIZE
     mask = torch.zeros(HEAD_SIZE, HEAD_SIZE)
-    for x, y in eyes:
-        distance = ((axis[:, None] - y) / EYE_RADII[0]) ** 2 + ((axis - x) / EYE_RADII[1]) ** 2
+    for x, y in centres:
+        distance = ((axis[:, None] - y) / radii[0]) ** 2 + ((axis - x) / radii[1]) ** 2
         mask += torch.exp(-distance.square())
-    centre = eyes.mean(0)[::-1]
-    corners = np.clip([centre - EYES_EXTENT, centre + EYES_EXTENT], 0, 1)
+    centre = centres.mean(0)[::-1]
+    corners = np.clip([centre - extent, centre + extent], 0, 1)
     (top, left), (bottom, right) = np.rint(HEAD_SIZE * corners).astype(int).tolist()
     window = slice(top, bottom), slice(left, right)
     return window, mask[window]

@@ -11,8 +11,15 @@ from experiments.weights.generated_faces import load_base
 from tempcons.editing.adaptation import add_difference
 from tempcons.editing.editor_settings import TextTrainingConfig
 from tempcons.editing.editors import TextStyle
-from tempcons.editing.styles.from_text import CLOSED_STRENGTHS, LR_FRACTION, VideoStyleTraining, exposure_gain
+from tempcons.editing.styles.from_text import (
+    CLOSED_STRENGTHS,
+    LR_FRACTION,
+    VideoStyleTraining,
+    exposure_gain,
+    fit_noise,
+)
 from tempcons.editing.styles.generated import NoisyGenerator, generate_people
+from tempcons.editing.styles.likeness import eye_region
 from tempcons.editing.styles.portrait import AlignedPortrait
 from tempcons.errors import ConfigError
 from tempcons.faces.openings import lid_gaps
@@ -55,6 +62,26 @@ def test_the_blinks_of_the_training_are_closed_eyes(context):
 
 
 @pytest.mark.slow
+def test_noise_maps_paint_the_blink_that_a_code_lacks(context, people):
+    generator = NoisyGenerator(context.family.generator)
+    generator.select(0)
+    window, lids = eye_region(people[0].points)
+    blink = 2 * load_asset("directions").tensors["closed_eyes"]
+    closed = generator.render_window(people.codes[:1] + blink, window, 256)
+    narrowed = people.codes[:1] + 0.3 * blink
+
+    def error():
+        return (lids * (generator.render_window(narrowed, window, 256) - closed).square()).sum()
+
+    unpainted = error()
+    fit_noise(generator, narrowed, window, closed, lids)
+    assert error() < 0.4 * unpainted
+    assert not any(weight.requires_grad for weight in generator.parameters())
+    generator.select(0)
+    assert error() == unpainted
+
+
+@pytest.mark.slow
 @pytest.mark.usefixtures("people")  # they need the face mesh, which the stand-in hides
 def test_the_steps_for_video_go_on_from_the_first_training(context, tmp_path, monkeypatch):
     stand_in_for_clip(tmp_path, monkeypatch)
@@ -89,7 +116,8 @@ def test_each_loss_for_video_undoes_a_style_that_breaks_it(context, people):
     person = people.codes[:1], people[0]
     numbers = np.random.default_rng(0)
     view = module.random_view(*person, 256, numbers)
-    for loss in module.style_loss(view), module.likeness_loss(view), module.blink_loss(*person, numbers):
+    expressions = module.blink_loss(*person, numbers), module.speech_loss(*person, numbers)
+    for loss in module.style_loss(view), module.likeness_loss(view), *expressions:
         gradients = torch.autograd.grad(loss, weights, retain_graph=True)
         slope = sum((gradient * change).sum() for gradient, change in zip(gradients, start.values(), strict=True))
         assert slope > 0.5 * loss > 0
