@@ -170,6 +170,15 @@ def test_the_motion_step_reaches_the_delivered_video(base, settings):
     assert "motion" in steps
     assert metrics["moved"]["distance"] != metrics["phase2"]["distance"]
     assert math.isfinite(metrics["full_frames"]["result"]["change"])
+    assert ("direct" in metrics["full_frames"]) == (not tuning), "it would take a second stitch tuning"
+
+
+@pytest.mark.gpu
+@pytest.mark.slow
+def test_the_controls_add_a_stitch_tuning_without_the_phases(base):
+    settings = "residual_motion=true", "inversion=e4e", "stitch=tuned", "stitch.tuning.steps=1"
+    metrics, _, _ = run(base, "controls", *settings, "metrics.controls=true")
+    assert metrics["full_frames"]["direct"]["change"] != metrics["full_frames"]["result"]["change"]
 
 
 @pytest.mark.gpu

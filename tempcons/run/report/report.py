@@ -116,7 +116,8 @@ class Run:
         ``e_warp_reduction`` is in percent of the direct edit's E_warp; for the delivered video, of the E_warp that it
         has without the phases.
         """
-        others = {FULL_KEYS.get(name, name): row for name, row in with_reduction(self.face).items()}
+        delivered = with_reduction(self.face) if "direct" in self.face else self.face
+        others = {FULL_KEYS.get(name, name): row for name, row in delivered.items()}
         if self.reconstruction:
             others["reconstruction"] = self.reconstruction.metrics
         return logged_metrics(self.summaries, list(self.videos)[-1]) | by_logged_key(others)

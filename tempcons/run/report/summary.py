@@ -46,11 +46,17 @@ def _format_value(summaries: Summaries, video: str, metric: str) -> str:
 
 
 def describe_gain(summaries: Summaries) -> str:
-    """Say in a sentence how the phases changed E_warp; empty if none ran, or if it couldn't be measured."""
+    """Say how the phases, and the whole method, changed E_warp; empty if none ran, or if it couldn't be measured."""
     changes = []
     for comparison, (before, after) in compared_videos(summaries).items():
         ratio = safe_ratio(summaries[after].get("e_warp"), summaries[before].get("e_warp"))
         if ratio is not None:
             change = f"by {format_change(ratio)}"
             changes.append(f"{change} {COMPARISONS[comparison]}" if MOVED in summaries else change)
-    return f"The phases change E_warp {', and '.join(changes)}." if changes else ""
+    gain = f"The phases change E_warp {', and '.join(changes)}." if changes else ""
+    total = (
+        safe_ratio(summaries[MOVED].get("e_warp"), summaries["direct"].get("e_warp")) if MOVED in summaries else None
+    )
+    if gain and total is not None:
+        gain += f" From the direct edit to the result, it changes by {format_change(total)}."
+    return gain

@@ -26,7 +26,7 @@ def print_metrics(run: Run) -> None:
         print(run.reconstruction.describe())
     if run.are_references:
         print("The table compares a few reference frames. phase=both measures neighbouring frames.")
-    if run.full:
+    if "direct" in run.face:
         before = run.face["direct"]["flicker_1"]
         after = run.face["result"]["flicker_1"]
         if before is not None and after is not None:

@@ -33,6 +33,7 @@ from tempcons.run.stages.each_person import PersonResult, composited_clip
 from tempcons.run.stages.job import Job
 from tempcons.run.stages.measured_frames import measured_indices, measured_part
 from tempcons.run.stages.phases import run_recipe
+from tempcons.video.clip_frames import Clip
 
 log = logging.getLogger(__name__)
 
@@ -117,14 +118,26 @@ def _add_changes_of_phases(
 
 
 def evaluate_composited(results: StepResults, edits: Sequence[PersonResult], job: Job) -> dict[Path, Metrics]:
-    """Measure the composited video ("result"), and the same video with layers baked from the direct edit ("direct")."""
-    direct = job.clip
+    """Measure the composited video ("result"), and the same video with layers baked from the direct edit ("direct").
+
+    The latter would need a stitch tuning of its own. So with that compositing, only ``metrics.controls`` adds it.
+    """
+    config = job.config
+    span = compared_range(results, config.every_frame)
+    clips = {}
+    if config.metrics.controls or not any(edit.config.stitch.tuning for edit in edits):
+        clips["direct"] = _composited_without_phases(edits, job, span)
+    clips["result"] = composited_clip(edits, job)
+    return compare_composited(results, clips, span, job.context)
+
+
+def _composited_without_phases(edits: Sequence[PersonResult], job: Job, span: range) -> Clip:
+    clip = job.clip
     context = job.context.without_logging()
-    span = compared_range(results, job.config.every_frame)
     for config, _, _, composited in edits:
         assert composited is not None
-        direct = without_phases(composited, config, direct, context, job.clip.frame_ids[span])
-    return compare_composited(results, {"direct": direct, "result": composited_clip(edits, job)}, span, job.context)
+        clip = without_phases(composited, config, clip, context, job.clip.frame_ids[span])
+    return clip
 
 
 def run_baselines(

@@ -111,7 +111,8 @@ def test_a_styles_curves_and_last_screen_show_the_result_after_the_motion_step(q
     assert "direct edit (inversion: encoder)" in shown
     gains = [100 * (1 - errors["phase2"] / errors["direct"]), 100 * (1 - errors["moved"] / errors["warp_alone"])]
     assert [summary[f"{name}_motion/e_warp_reduction"] for name in ("before", "with")] == pytest.approx(gains)
-    assert [-int(percent) for percent in re.findall(r"by (\S+)%", ended.out)] == list(map(round, gains))
+    total = summary["e_warp_reduction"]
+    assert [-int(percent) for percent in re.findall(r"by (\S+)%", ended.out)] == list(map(round, [*gains, total]))
     html = (folder / "report.html").read_text(encoding="utf-8")
     assert "with the motion step on both sides" in html
     assert html.count('aria-label="val/') == 4
