@@ -26,7 +26,9 @@ def format_defaults() -> str:
         on_gpu = defaults_of([*settings, "budget=thorough"])
         for name, value in defaults_of([*settings, "budget=standard"]).items():
             rows.setdefault(name, {})[title] = value if value == on_gpu[name] else f"{value} ({on_gpu[name]})"
-    return markdown("default of", rows)
+    varying = {name: row for name, row in rows.items() if len(set(row.values())) > 1}
+    common = [f"{name[:-1]}={row['sketch']}`" for name, row in rows.items() if name not in varying]
+    return f"{markdown('default of', varying)}\n\nAll four have {', '.join(common)}."
 
 
 def defaults_of(settings: list[str]) -> dict[str, str]:

@@ -22,6 +22,8 @@ def with_origin(table: Table, rows: pd.DataFrame) -> str:
         parts += [named if len(clips) <= MAX_NAMED_CLIPS else f"{len(clips)} clips, up to {clips.max()} frames of each"]
     if table.command:
         parts += [f"`{table.command}`"]
+    if "raft" in rows:
+        parts += [f"RAFT's file has the {' or '.join(rows.raft.dropna().unique())}"]
     for machine, commits in rows.groupby("machine").commit.unique().items():
         parts += [f"commit {' and '.join(commits)}, on {machine}"]
     parts += [f"raw results: [{table.name}](../experiments/figures/raw/{table.name}.csv)"]

@@ -35,8 +35,8 @@ IN_DOMAIN = {
 }
 EDITS = {"table1": OUT_OF_DOMAIN, "table2": IN_DOMAIN, "table3": OUT_OF_DOMAIN | IN_DOMAIN}
 # The paper as it is written, with the published RAFT. Only the inversion's and the edit's networks are stand-ins.
-AS_WRITTEN = "recipe=paper_literal", "flow=raft_small"
-ALONE = "compare=null", "baselines=[]", "metrics.controls=false"
+AS_WRITTEN = "recipe=paper_literal", "flow=raft_small", "inversion=paper", "phase=both"
+AS_WRITTEN_SUFFIX = "-as_written"  # of the names of those jobs
 SEEDS = range(3)
 # The clip of each edit in the table of the default inversion. The recipe was tuned on the first three.
 CASES = {
@@ -46,7 +46,8 @@ CASES = {
     "nada_pixar": "ravdess_surprised",
     "surprised": "princess_source",
 }
-WITH_CONTROLS = "metrics=all", "metrics.controls=true", "family.second_flow={_target_:tempcons.FarnebackFlow}"
+FARNEBACK = "family.second_flow={_target_:tempcons.FarnebackFlow}"
+WITH_CONTROLS = "metrics=all", "metrics.controls=true", FARNEBACK
 SEPARATELY = "inversion=encoder", "phase=both"  # as in the paper, each frame is inverted by itself
 SKETCH = "edit=nada_sketch", "phase=both"  # the README's first command
 TRADE_OFF, GRID = "lambda_r_alpha", ("inversion=pti", "lambda_r=20,2000", "alpha=0.01,0.12", "seed=0,1,2")
@@ -60,6 +61,13 @@ PARTS = {
     "motion": ("without the motion step", "residual_motion=false"),
     "bfloat16": ("in bfloat16", "+callbacks.bfloat16._target_=experiments.paper.bfloat16.InBfloat16"),
 }
+# The recipes and edits that are trained with each flow, on a part of the demo clip.
+FLOW_CASES = ("tempcons", "nada_sketch"), ("tempcons", "eyeglasses"), ("paper_literal", "nada_sketch")
+FLOW_CHOICES = {"ours": [], "published": ["flow=raft_small"]}
+ALONG_RAFT = (
+    *("phase=both", "clip.start=10", "clip.num_frames=24"),
+    "family.second_flow={_target_:tempcons.pretrained_raft,weights:raft-small}",
+)
 STYLE_CLIPS = {
     "nada_zombie": "speaker",
     "nada_pixar": "slow_blink",
@@ -92,7 +100,7 @@ def sweep_job(options: Options, name: str, clip: str, settings: Sequence[str], *
 def excerpt_settings(experiment: str, options: Options) -> Iterator[tuple[str, str, list[str]]]:
     """Yield the name, clip and settings of each edit and seed in one of the paper's tables."""
     for seed, (edit, clip) in product(range(options.repeats), EDITS[experiment].items()):
-        settings = [f"experiment={experiment}", f"edit={edit}", f"seed={seed}"]
+        settings = [f"edit={edit}", f"seed={seed}"]
         settings += [f"clip.start={STARTS[clip]}", f"clip.num_frames={EXCERPT_FRAMES}"]
         yield f"{edit}-{seed}", clip, settings
 
@@ -100,22 +108,33 @@ def excerpt_settings(experiment: str, options: Options) -> Iterator[tuple[str, s
 def edit_jobs(experiment: str, options: Options) -> Iterator[Job]:
     """One of the paper's tables: each of its edits on the excerpt of one clip."""
     for name, clip, settings in excerpt_settings(experiment, options):
-        yield sweep_job(options, name, clip, settings)
+        yield sweep_job(options, name, clip, [f"experiment={experiment}", *settings])
+
+
+def with_raft_hash(job: Job) -> Job:
+    """Add a column to a run's rows that identifies its file of the published RAFT."""
+
+    def read(folder: Path) -> Iterator[Row]:
+        [manifest] = folder.glob(f"{SWEEPS}/*/*/manifest.json")
+        weights = json.loads(manifest.read_text(encoding="utf-8"))["weights"]
+        raft = next(record for record in weights if record["name"] == "raft-small")
+        return (row | {"raft": f"SHA-256 {raft['sha256'][:8]}"} for row in job.read(folder))
+
+    return replace(job, read=read)
 
 
 def compared_jobs(experiment: str, options: Options) -> Iterator[Job]:
     """Table 1 or 2. The paper as written aligns the frames differently, so it has runs of its own."""
-
-    def read(job: Job, folder: Path) -> Iterator[Row]:
-        [manifest] = folder.glob(f"{SWEEPS}/*/*/manifest.json")
-        weights = json.loads(manifest.read_text(encoding="utf-8"))["weights"]
-        [raft] = (record for record in weights if record["name"] == "raft-small")
-        return (row | {"raft": f"SHA-256 {raft['sha256'][:8]}"} for row in job.read(folder))
-
-    yield from edit_jobs(experiment, options)
     for name, clip, settings in excerpt_settings(experiment, options):
-        job = sweep_job(options, f"{name}-as_written", clip, [*settings, *AS_WRITTEN, *ALONE])
-        yield replace(job, read=partial(read, job))
+        yield with_raft_hash(sweep_job(options, name + AS_WRITTEN_SUFFIX, clip, [*settings, *AS_WRITTEN, FARNEBACK]))
+    yield from edit_jobs(experiment, options)
+
+
+def flow_jobs(options: Options) -> Iterator[Job]:
+    """The ``FLOW_CASES``, trained with our flow and with the published RAFT, and measured along the latter too."""
+    for (recipe, edit), (flow, choice) in product(FLOW_CASES, FLOW_CHOICES.items()):
+        settings = [f"recipe={recipe}", f"edit={edit}", *choice, *ALONG_RAFT]
+        yield with_raft_hash(sweep_job(options, f"{recipe}-{edit}-{flow}", DEMO, settings, recipe=recipe, flow=flow))
 
 
 def case_jobs(cases: Mapping[str, str], settings: Sequence[str], options: Options) -> Iterator[Job]:

@@ -1,7 +1,7 @@
 """Formats the tables of the method, next to the paper's published figures."""
 
 import shlex
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from functools import partial
 from itertools import product
@@ -10,12 +10,13 @@ import pandas as pd
 
 from experiments.benchmarks.delivered import FLICKER, OTHERS, delivered_cells
 from experiments.paper import jobs
-from experiments.table import Row, Table, markdown
+from experiments.table import Job, Options, Row, Table, markdown
 from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
 from tempcons.errors import InputError
 from tempcons.run.sweep.tables import PAPER
 
 PUBLISHED = PAPER.set_index(["table", "row", "method"]).sort_index()
+LITERAL = "paper_literal"
 METHODS = {
     "direct": "direct edit",
     SOURCE: "the source, without an edit",
@@ -24,22 +25,24 @@ METHODS = {
     "flow_warped_mean": "control: mean along the flow",
     "target_alone": "the target alone",
     "dvp": "Deep Video Prior",
+    LITERAL: "the paper as written",
     "recipe_paper": "`recipe=paper`",
     "phase1": "after phase 1",
     "phase2": "after phase 2",
     MOVED: "**tempcons**",
 }
-# The rows of Tables 1 and 2. The first four have no motion step, and the others all have it.
+# The rows of Tables 1 and 2. The first five have no motion step, and the others all have it.
 COMPARED = {
     "direct": "direct edit",
     "dvp": "Deep Video Prior",
+    LITERAL: "the paper as written",
     "recipe_paper": "`recipe=paper`",
     "phase2": "our phases",
     WARP: "direct edit + motion step",
     "smoothed_codes": "control: smoothed codes + motion step",
     MOVED: "**tempcons**: our phases + motion step",
 }
-PUBLISHED_AS = {"dvp": "dvp", "recipe_paper": "ours"}  # the names of two methods in the paper's tables
+PUBLISHED_AS = {"dvp": "dvp", LITERAL: "ours", "recipe_paper": "ours"}  # the methods' names in the paper's tables
 DOMAINS = {"out": "out-of-domain", "in": "in-domain"}
 PHASE_TITLES = {"latent": "phase 1 alone", "generator": "phase 2 alone", "both": "both phases"}
 FLOWS = {"e_warp": "E_warp, DIS", "e_warp_2": "E_warp, Farneback"}
@@ -54,6 +57,14 @@ def with_changes(rows: pd.DataFrame) -> pd.DataFrame:
     keys = [name for name in ("job", "seed") if name in rows]
     direct = rows[errors].where(rows.method == "direct").groupby([rows[key] for key in keys]).transform("first")
     return rows.join((rows[errors] / direct - 1).add_suffix("_change"))
+
+
+def compared_rows(rows: pd.DataFrame) -> pd.DataFrame:
+    """Return :func:`with_changes` for Tables 1 and 2. Of a run of the paper as written, only the result remains."""
+    rows = with_changes(rows)
+    is_literal = rows.job.str.endswith(jobs.AS_WRITTEN_SUFFIX)
+    rows = rows.assign(method=rows.method.mask(is_literal, LITERAL))
+    return rows[rows.is_result | ~is_literal]
 
 
 def with_shared_start(rows: pd.DataFrame) -> pd.DataFrame:
@@ -110,6 +121,11 @@ def mean_cells(runs: pd.DataFrame) -> Row:
     return method_cells(means.drop(columns="coarse_detail")) | {"blinks": spread(means.blinks, 2)}
 
 
+def complete_methods(rows: pd.DataFrame) -> list[str]:
+    """Return the ``COMPARED`` methods that all edits have. The mean of fewer edits couldn't be compared with theirs."""
+    return [method for method in COMPARED if set(rows.edit[rows.method == method]) == set(rows.edit)]
+
+
 def error_and_distance(runs: pd.DataFrame) -> str:
     """Format the change of E_warp and LPIPS as one cell."""
     return f"{error_cell(runs, 'e_warp')}, {spread(runs.lpips, 3)}"
@@ -117,13 +133,15 @@ def error_and_distance(runs: pd.DataFrame) -> str:
 
 def edits_table(number: str, rows: pd.DataFrame) -> str:
     """Format Table 1 or 2: the mean of each method, and then each edit."""
-    rows = with_changes(rows)
-    means = {title: mean_cells(rows[rows.method == method]) for method, title in COMPARED.items()}
-    for method, published in PUBLISHED_AS.items():
-        means[COMPARED[method]] |= published_cells(number, "average", published)
+    rows = compared_rows(rows)
+    methods = complete_methods(rows)
+    means = {COMPARED[method]: mean_cells(rows[rows.method == method]) for method in methods}
+    published = [method for method in methods if method in PUBLISHED_AS]
+    for method in published:
+        means[COMPARED[method]] |= published_cells(number, "average", PUBLISHED_AS[method])
     edits = {}
     for (edit, clip), runs in rows.groupby(["edit", "clip"]):
-        cells = {METHODS[name]: error_and_distance(runs[runs.method == name]) for name in (*PUBLISHED_AS, MOVED)}
+        cells = {METHODS[name]: error_and_distance(runs[runs.method == name]) for name in (*published, MOVED)}
         edits[f"`{edit}`, `{clip}`"] = cells
     title = f"mean of {rows.edit.nunique()} edits"
     return f"{markdown(title, means)}\n\n{markdown('E_warp, LPIPS', edits)}"
@@ -178,6 +196,18 @@ def parts_table(rows: pd.DataFrame) -> str:
     return markdown(f"seeds: {rows.seed.nunique()}", cells)
 
 
+def flow_table(rows: pd.DataFrame) -> str:
+    """Format the video after phase 2 for each recipe, edit and flow of the losses."""
+    cells = {}
+    for (recipe, edit, flow), runs in (
+        with_changes(rows).query("method == 'phase2'").groupby(["recipe", "edit", "flow"])
+    ):
+        errors = {"E_warp, DIS": error_cell(runs, "e_warp"), "E_warp, RAFT": error_cell(runs, "e_warp_2")}
+        costs = {"LPIPS": spread(runs.lpips, 3), "sharpness": spread(runs.sharpness, 2)}
+        cells[f"`{recipe}`, `{edit}`, {flow}"] = errors | costs
+    return markdown("recipe, edit, flow", cells)
+
+
 def trade_off_table(rows: pd.DataFrame) -> str:
     """Format a row for each setting of the sweep, over its seeds."""
     results = with_shared_start(rows).query("is_result")
@@ -193,8 +223,8 @@ def headline(rows: pd.DataFrame) -> str:
     """Format the README's summary, given the rows of Tables 1 and 2."""
     if rows.empty:
         return "Not measured."
-    rows = with_changes(rows)
-    means = {title: brief(mean_cells(rows[rows.method == method])) for method, title in COMPARED.items()}
+    rows = compared_rows(rows)
+    means = {COMPARED[method]: brief(mean_cells(rows[rows.method == method])) for method in complete_methods(rows)}
     del means[COMPARED["direct"]]
     return markdown(f"mean of {rows.edit.nunique()} edits", means)
 
@@ -211,10 +241,12 @@ def of_cases(name: str, cases: Mapping[str, str], *settings: str) -> Table:
     )
 
 
-def of_paper(name: str, format_rows: Callable[[pd.DataFrame], str]) -> Table:
+def of_paper(
+    name: str, list_jobs: Callable[[str, Options], Iterable[Job]], format_rows: Callable[[pd.DataFrame], str]
+) -> Table:
     """Return one of the paper's tables."""
     settings = f"experiment={name} edit=EDIT clip.start=START clip.num_frames={jobs.EXCERPT_FRAMES}"
-    return Table(name, partial(jobs.edit_jobs, name), format_rows, command(settings))
+    return Table(name, partial(list_jobs, name), format_rows, command(settings))
 
 
 ON_REQUEST = (
@@ -225,8 +257,9 @@ ON_REQUEST = (
 TABLES = (
     Table("sweep", jobs.trade_off_jobs, trade_off_table, " ".join(["python train.py -m", *jobs.SKETCH, *jobs.GRID])),
     of_cases("edits", jobs.CASES, *jobs.WITH_CONTROLS),
-    of_paper("table1", partial(edits_table, "1")),
-    of_paper("table2", partial(edits_table, "2")),
-    of_paper("table3", ablation_table),
+    of_paper("table1", jobs.compared_jobs, partial(edits_table, "1")),
+    of_paper("table2", jobs.compared_jobs, partial(edits_table, "2")),
+    Table("flow", jobs.flow_jobs, flow_table, f"python train.py -m SETTINGS {shlex.join(jobs.ALONG_RAFT)}"),
+    of_paper("table3", jobs.edit_jobs, ablation_table),
     *(replace(table, in_manual=False) for table in ON_REQUEST),
 )

@@ -1,5 +1,6 @@
 """The command that measures the docs' figures: it resumes, names its commit, and writes only its own blocks."""
 
+import re
 import subprocess
 from dataclasses import replace
 
@@ -15,7 +16,7 @@ from experiments.figures.pages import BLOCK, fill_pages
 from experiments.figures.raw import RAW, measured_commit, read_rows
 from experiments.paper import jobs
 from experiments.paper.bfloat16 import RoundedProducts
-from experiments.paper.tables import COMPARED, error_cell, headline, with_changes, with_shared_start
+from experiments.paper.tables import COMPARED, LITERAL, error_cell, headline, with_changes, with_shared_start
 from experiments.table import Job, Options, Table, markdown
 from tempcons.api import compose
 from tempcons.base.settings.hydra_internals import expand_jobs
@@ -87,6 +88,17 @@ def test_the_methods_jobs_are_accepted_runs_on_neighbouring_frames(name, tmp_pat
     assert config.renders_every_frame
 
 
+@pytest.mark.parametrize("name", ["table1", "table2", "flow"])
+def test_the_jobs_with_the_published_raft_are_accepted_as_they_are_typed(name, tmp_path):
+    for clip in jobs.STARTS:
+        (tmp_path / f"{clip}.mp4").touch()
+    job = next(job for job in TABLES[name].jobs(Options(tmp_path, tmp_path)) if re.search("written|publ", job.name))
+    _, _, *settings = job.commands(tmp_path)[0]
+    config = compose(*settings)
+    assert config.family.flow.weights == "raft-small"
+    assert config.recipe.lambda_eps == (1 if name == "flow" else 10)
+
+
 def test_no_style_is_measured_on_the_clip_that_it_was_learned_from():
     assert jobs.OUT_OF_DOMAIN["nada_disney_princess"] != "princess_source"
 
@@ -126,20 +138,32 @@ def test_a_mean_change_is_the_mean_of_the_runs_changes():
     assert cells == {"direct": "5.50 ± 6.36", "phase2": "-30 ± 28 %"}
 
 
+def rows_of_edit(edit, direct, others, as_written=None):
+    """The rows of an edit in Table 1, given their E_warp. ``as_written`` is that of a direct edit and its result."""
+    methods = [method for method in COMPARED if method != LITERAL]
+    rows = pd.DataFrame({"job": edit, "method": methods, "e_warp": [direct, *[others] * (len(methods) - 1)]})
+    if as_written:
+        literal = {"job": edit + jobs.AS_WRITTEN_SUFFIX, "method": ["direct", "phase2"], "e_warp": as_written}
+        rows = pd.concat([rows, pd.DataFrame(literal)], ignore_index=True)
+    return rows.assign(**OTHER_COLUMNS | {"job": rows.job, "edit": edit}, is_result=rows.method == rows.method.iloc[-1])
+
+
 def test_the_papers_changes_stand_beside_those_of_its_methods():
-    rows = pd.DataFrame({"method": list(COMPARED), "e_warp": [2e-4, 1e-4, 1.8e-4, *[6e-5] * 4]})
-    lines = TABLES["table1"].format(rows.assign(**OTHER_COLUMNS)).splitlines()
+    lines = TABLES["table1"].format(rows_of_edit("a", 2e-4, 1e-4, as_written=[10e-4, 9e-4])).splitlines()
+    assert lines[2].startswith("| direct edit | 2.00 |")
     assert lines[3] == "| Deep Video Prior | -50 % | 0.100 | - | -61 %, 0.197 |"
-    assert lines[4] == "| `recipe=paper` | -10 % | 0.100 | - | -22 %, 0.128 |"
+    assert lines[4] == "| the paper as written | -10 % | 0.100 | - | -22 %, 0.128 |"
+    assert lines[5] == "| `recipe=paper` | -50 % | 0.100 | - | -22 %, 0.128 |"
+    assert lines[6] == "| our phases | -50 % | 0.100 | - | - |"
 
 
-def test_the_headline_weights_all_edits_equally():
-    rows = pd.DataFrame({"method": list(COMPARED)}).assign(**OTHER_COLUMNS)
-    calm = rows.assign(e_warp=[1e-4, *[9e-5] * 6])
-    flickering = rows.assign(job="b", edit="b", e_warp=[1e-3, *[5e-4] * 6], lpips=0.3, blinks=0.5)
+def test_the_headline_weights_all_edits_equally_and_leaves_out_a_method_that_one_lacks():
+    calm = rows_of_edit("a", 1e-4, 9e-5, as_written=[1e-4, 5e-5])
+    flickering = rows_of_edit("b", 1e-3, 5e-4).assign(lpips=0.3, blinks=0.5)
     lines = headline(pd.concat([calm, flickering], ignore_index=True)).splitlines()
     assert lines[0] == "| mean of 2 edits | E_warp | LPIPS | blinks |"
     assert lines[2] == "| Deep Video Prior | -30 % | 0.200 | 0.50 |"
+    assert lines[3].startswith("| `recipe=paper` |")
 
 
 def test_each_seed_has_its_own_direct_edit_which_all_its_jobs_must_share():
