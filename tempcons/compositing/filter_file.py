@@ -1,4 +1,33 @@
-"""Filter files: safetensors, which hold only numbers and text. ``docs/filters.md`` describes the format."""
+"""Filter files: safetensors, which hold only numbers and text.
+
+The header entry ``tempcons-filter`` holds JSON with these keys:
+
+- ``version``: 1.
+- ``name``: the name of the edit.
+- ``licences``: the licence of each network that made the filter.
+- ``commercial_use``: whether all of these allow commercial use. ``tempcons apply`` then doesn't use the head parser.
+- ``layers``: the kind of each layer, starting with the bottom layer. The arrays of layer i are named ``i.NAME``.
+
+These are the arrays of the four main kinds of layer. :mod:`tempcons.compositing.stack` lists the other kinds.
+
+``surface``
+    - ``darken``: the factor by which the source is darkened, as a 512 px PNG in the template's UV layout.
+    - ``brighten``, ``peak``: the added light. ``brighten`` is a PNG like ``darken``, and stores sqrt(light / ``peak``).
+    - ``offsets``, ``expressions``, ``weights``, ``gains``: the displacement of the mesh.
+``portrait``
+    - ``count``, ``strength``: the number of sprites, and their opacity. The arrays of sprite j are named ``j.NAME``.
+    - ``film``, ``points``: a sprite's premultiplied RGBA image, and the keyframe's mesh in that image.
+    - ``covered``: whether the sprite hides the mouth and each eye.
+    - ``light``, ``softness``: the light and the blur of the keyframe.
+``restyled``
+    - ``weights.j``: the weights of the analogy network.
+    - ``gain``: how much of the frame's brightness the layer keeps.
+    - ``side``, ``strength``: the largest image side that it works at, and its opacity.
+``glasses``
+    - ``lens``: eight parameters of the rim's shape.
+    - ``colour``, ``transmission``: the colour of the rim, and how much light the lenses let through.
+    - ``fit`` (optional): the head and the light that the pair was made for.
+"""
 
 import json
 import re

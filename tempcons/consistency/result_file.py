@@ -1,6 +1,22 @@
 """The file that stores a result: its codes, the weights that differ from the original ones, its warp and metrics.
 
-It is a safetensors file, so reading it runs no code. docs/own_model.md describes the format.
+It is a safetensors file, so reading it runs no code. Format 1 has these tensors:
+
+- ``codes.first``: the first frame's code.
+- ``codes.varies``: a mask of the code's values that differ between frames.
+- ``codes.varying``: those values, for every frame.
+- ``weights.NAME``: each tensor that differs from the original generator's. A StyleGAN's are in half precision.
+- ``flows``: (T, 2, 64, 64) in half precision, the warp of the motion step in fractions of the width and height. A
+  result without that step lacks it.
+- ``rendering``: for a user's generator, up to 32 x 32 pixels of the first frame, which loading checks. Files from
+  before 1.0 may lack it.
+
+The metadata ``tempcons`` are JSON with ``format``, the edit's ``name``, ``frame_ids``, ``metrics``, the name of a
+published ``generator``, a checksum, and these keys:
+
+- ``unchanged``: the sum of absolute values of each unchanged tensor. These sums identify the original generator.
+- ``late_fields``: in some files from before 1.0, the generator warps its own images by ``weights.motion``. This many of
+  those fields form a second warp.
 """
 
 import json

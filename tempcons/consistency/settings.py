@@ -100,8 +100,13 @@ class Recipe:
     target_solver: Literal["registered_mean", "steady"] = (
         "registered_mean"  # see :mod:`tempcons.consistency.additions.target`
     )
-    target_anchor: float  # how strongly the target ties distant frames together; 0 only removes flicker
-    target_data: float  # how strongly the target is tied to the direct edit
+    # How strongly the target ties distant frames together; 0 only removes flicker. In the registered mean, the anchor
+    # counts about 4 times this as much as the frame itself. "steady" averages colours over about 16 times as many
+    # frames in each direction.
+    target_anchor: float
+    # How strongly the target is tied to the direct edit. The registered mean averages about 1 / target_data frames in
+    # each direction, and at most 13. "steady" removes about 1 / (1 + target_data) of the flicker.
+    target_data: float
     # phase 1: weight of the pixels' root mean square error within the distance to the target
     target_pixels: float = 0.0
     pairs: Literal["anchor", "neighbour", "both"]  # "anchor" is the paper's; "both" repeats anchor pairs twice

@@ -1,5 +1,23 @@
-# The effects that need no generator, and the shades of dyes. docs/filters.md describes the keys, and how to add your own.
-# Places and lengths are in eye distances, from between the eyes; x points outwards on both halves, and y down.
+# The effects that need no generator, and the shades of dyes. docs/filters.md shows how to add your own.
+#
+# The unit of positions and lengths is the distance between the eyes, and the origin lies between the eyes. x points
+# sideways, towards the ear, and y points down. Spots, action units and furrows are mirrored to both halves of the face.
+#
+# An effect may have these keys:
+#   layer         Its kind. The default is surface. The dyes are hair, grey_hair, lipstick and eyes. The other kinds are
+#                 skin_tone, smooth, wrinkles, ageing and closed_eyes.
+#   phrases       further texts that select the effect in a prompt
+#   colour        the shade of a dye
+#   absorption    for a skin tone: how much red, green and blue it absorbs, in log intensity
+#   pigments      for a surface: a list of coats of paint, starting with the bottom coat
+#   action_units  smooth pulls on the skin, each with a centre, a radius and a shift
+#   shifts        a shift of single points of the mesh
+#   furrows       folds, each with a path, a width and a depth
+#   eye_opening   the relative change of the gap between the eyelids
+#
+# Each pigment needs a colour and a place. An opaque pigment has a colour, whose three RGB values are multiples of the
+# skin's brightness. A transparent pigment has an absorption instead, from 0 to 1 for each channel. For the place, give
+# Gaussian spots or a mask. A mask is a grey image of 512 px in the face's UV layout, which you store next to your file.
 
 # They replace CSS colours of the same name: red hair isn't #ff0000. The first is the default.
 shades:

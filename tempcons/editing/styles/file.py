@@ -1,4 +1,17 @@
-"""The style file: differences to a generator's weights, and the numbers of the frame filter (docs/styles.md)."""
+"""The style file: differences to a generator's weights, and the numbers of the frame filter.
+
+It is a safetensors file, whose tensors have the names of the generator's weights. Large kernels are stored in 8 bits.
+Such a kernel has a second tensor, whose name ends in ``:scale``. Multiply the two, and divide by 127.
+
+The header has the entries ``kind`` (always ``generator_difference``), ``licence``, ``card`` and ``config``. ``config``
+is a JSON object with these keys:
+
+- ``format``: 2.
+- ``family``: the family whose generator the style changes.
+- ``size``: the largest image side, in px, that the style was trained for. Files of format 1 lack it.
+- ``frame_filter``: the fields of :class:`~tempcons.base.settings.frame_filter.FrameFilter`; a missing one has its
+  default.
+"""
 
 import operator
 from dataclasses import asdict, dataclass, replace

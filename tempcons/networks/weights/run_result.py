@@ -1,4 +1,7 @@
-"""Reads the codes and the tuned weights in a run's ``result.safetensors``. docs/own_model.md describes the format."""
+"""Reads the codes and the tuned weights in a run's ``result.safetensors``.
+
+:mod:`tempcons.consistency.result_file` describes the format.
+"""
 
 import hashlib
 import json
