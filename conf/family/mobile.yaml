@@ -8,12 +8,12 @@ measuring_flow: {_target_: tempcons.networks.flow.DISFlow}  # the flow of the me
 second_flow: null  # {_target_: tempcons.networks.flow.FarnebackFlow} measures along a second flow too
 # With this family, recipe=paper uses these values instead of the paper's (docs/method.md). null restores the paper's.
 calibration:
-  lambda_photo: 10.0  # the joint inversion's frames differ so little that L_r would outweigh L_photo
-  lambda_eps: 1.0  # with more, the generator adds a grain to flat areas, because the flow can track it
-  lambda_m: 0.5  # with more, the edit fades back into the source
-  last_layer: 6  # 32 px; finer layers lower L_photo by blurring
-  phase2_lr: 1.0e-3
-  phase2_schedule: cosine
+  lambda_photo: 10.0  # with the paper's 1, L_r undoes most of the gain, because jointly inverted frames differ little
+  lambda_eps: 1.0  # with the paper's 10, the generator adds a grain to flat areas, which our own flow can track
+  lambda_m: 0.5  # with the 7.5 of the authors' code, the edit fades back into the source
+  last_layer: 6  # 32 px. The paper has no limit, but finer layers lower L_photo by blurring.
+  phase2_lr: 1.0e-3  # the paper's 1e-4 in-domain and 8e-4 out-of-domain remove little flicker
+  phase2_schedule: cosine  # the paper's constant rate gives nearly the same result
 # inversion=pti and inversion=paper use these values instead of the paper's, which need a GPU and further downloads.
 inversion:
   encoder: encoder  # our small encoder stands in for e4e and ReStyle

@@ -18,8 +18,7 @@ def with_origin(table: Table, rows: pd.DataFrame) -> str:
     parts = []
     if "frames" in rows:
         clips = rows.groupby("clip").frames.max().astype(int)
-        named = ", ".join(f"`{clip}` ({frames} frames)" for clip, frames in clips.items())
-        parts += [named if len(clips) <= MAX_NAMED_CLIPS else f"{len(clips)} clips, up to {clips.max()} frames of each"]
+        parts += [describe_clips(clips)]
     if table.command:
         parts += [f"`{table.command}`"]
     if "raft" in rows:
@@ -28,6 +27,15 @@ def with_origin(table: Table, rows: pd.DataFrame) -> str:
         parts += [f"commit {' and '.join(commits)}, on {machine}"]
     parts += [f"raw results: [{table.name}](../experiments/figures/raw/{table.name}.csv)"]
     return f"{table.format(rows)}\n\n<sub>{'; '.join(parts)}</sub>"
+
+
+def describe_clips(clips: pd.Series) -> str:
+    """Format the numbers of frames that a series has for the clips' names."""
+    if len(clips) > MAX_NAMED_CLIPS:
+        return f"{len(clips)} clips, up to {clips.max()} frames of each"
+    if len(clips) > 1 and clips.nunique() == 1:
+        return f"{clips.max()} frames of {', '.join(f'`{clip}`' for clip in clips.index)}"
+    return ", ".join(f"`{clip}` ({frames} frames)" for clip, frames in clips.items())
 
 
 def fill_pages(pages: Iterable[Path], figures: Mapping[str, str]) -> None:

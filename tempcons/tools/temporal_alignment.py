@@ -2,6 +2,9 @@
 
 A straight line through the similarities of both videos' frames gives the rate. Dynamic programming then follows that
 line, and jumps where frames were dropped.
+
+A folder of images has no frame rate. Its candidates are the ``COMMON_FPS``, the original's rate times or divided by the
+``RATE_FACTORS``, and the rate that gives both the same duration. If nothing moves, the frames are paired one to one.
 """
 
 import logging

@@ -1,6 +1,7 @@
 """Estimates how far an edit's motion between two frames differs from its source's, for the motion step.
 
-Each flow is between two frames of one video, so a drawing is never matched to a photograph.
+Each flow is between two frames of one video, so a drawing is never matched to a photograph. It is estimated on the fine
+detail of the log brightness, so light and shadows move nothing. Doubtful flow is replaced by that of its surroundings.
 """
 
 from collections.abc import Sequence

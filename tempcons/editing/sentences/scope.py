@@ -1,4 +1,12 @@
-"""The part of the head that a text prompt is about.
+"""The part of the head that a text prompt is about, and may change.
+
+- Facial hair, lips or brows: that region of the face's surface.
+- Only a hairstyle or a hat: the head above the brows and around the face. ``bald`` also fills the uncovered background.
+- Only the eyes: a band around them, which keeps the skin's tone.
+- Only the mouth or the teeth: the face below the nose.
+- Only the ears or earrings: the head around the face.
+- Hair, ears, teeth or eyes, together with something else: the whole head.
+- Anything else: the face's surface.
 
 A measurement can't replace the words, because every prompt changes all of the generator's image by a similar amount.
 """

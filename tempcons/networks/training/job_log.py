@@ -1,4 +1,8 @@
-"""Which W&B run a sweep's job logs to, over all attempts at it. This module can be imported without Lightning."""
+"""Which W&B run a sweep's job logs to, over all attempts at it. This module can be imported without Lightning.
+
+Online, a job that runs again resumes its run. Offline, it writes a new log, and moves the old one aside. If the code
+has changed, or if the old log was partly uploaded, the job starts a new run.
+"""
 
 import json
 import secrets
