@@ -8,7 +8,7 @@ description: a style of your own, from a text such as edit.target="oil painting"
 layer: replacement
 source: photo
 target: sketch
-video_steps: 0  # 40 further steps keep blinks and the skin's brightness (docs/styles.md)
+video_steps: 0  # 80 further steps keep blinks and the skin's brightness (docs/styles.md)
 training:
   steps: 120
   batch: 2
