@@ -10,4 +10,6 @@ pivotal:
   lr: ${oc.select:family.inversion.pivotal_lr,3.0e-4}
   lambda_l2: 1.0
   lambda_lpips: 1.0
-  lambda_r: 1.0  # used in PTI's paper, but disabled in its released code
+  # PTI's paper uses this term, and its released code disables it.
+  # 0 halves the time, but gives paler rims and thinner beards.
+  lambda_r: 1.0

@@ -1,4 +1,13 @@
-"""The global state of a process, and contexts that restore it, so that the Python API doesn't disturb its caller."""
+"""The global state of a process, and contexts that restore it, so that the Python API doesn't disturb its caller.
+
+The API restores the random generators, threads, log levels, signal handlers, environment and working directory. There
+are four exceptions:
+
+- The folder of the caller's own components stays in ``sys.path``.
+- ``OMP_WAIT_POLICY`` is set to ``passive``, if the caller hasn't set it.
+- Pillow keeps its HEIF support and a raised limit on the image size.
+- glibc keeps a limit on its number of memory arenas.
+"""
 
 import logging
 import os

@@ -7,6 +7,9 @@ source does if
 
 The errors of the flows would add up, so r_t is also pulled towards 0. The warp therefore restores quick motion, and
 fades over time. The pull is stronger wherever the warp would bend the picture.
+
+For an in-domain edit, the warp is much smoother around the eyes, so that the rims of glasses don't follow a blink. A
+user's own generator has no masks of the eyes or the person, so with ``domain=in`` its warp is that smooth everywhere.
 """
 
 from functools import partial

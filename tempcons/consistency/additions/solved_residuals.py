@@ -2,6 +2,8 @@
 
 The direct edit's frames are samples of how the image depends on the code. So we look for a weighted sum, or mix, of
 these frames that gives the wanted change of a frame. The same mix of their codes is that frame's residual.
+
+Each frame keeps its eyes and mouth. Without a face, it keeps the places where no warp explains the source's change.
 """
 
 from collections.abc import Callable

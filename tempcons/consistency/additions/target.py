@@ -2,7 +2,12 @@
 
 It is for the videos that calm codes don't suit: reference frames, spatial codes, and those without a source. It is
 computed once, in pixels. The phases then train the generator to render it, which keeps the result within the range of
-the generator. ``target_solver`` chooses between two solvers; docs/method.md compares them.
+the generator. ``target_solver`` chooses between two solvers, because neither works well for all generators:
+
+- ``registered_mean`` gives each frame the mean colours of the frames around it. It suits the default family, whose
+  frames differ only in detail. It removes a faint change of light too, and smears a background that moves quickly.
+- ``steady`` is the solver of ``tempcons steady``. It suits generators whose textures change from frame to frame, which
+  a mean would average away.
 """
 
 from collections.abc import Iterator
