@@ -28,7 +28,7 @@ frozen_share: ${domain.paper.frozen_share}
 visibility: 10.0          # Section 3.2
 outside_power: 1.0        # Eq. 6
 mask_eps: true            # as in the released code
-mask_parts: true          # not in the paper; it keeps blinks
+mask_parts: true          # not in the paper; it keeps blinks and teeth
 detach_masks: true        # not given
 mapper: levels
 thumbnails: false

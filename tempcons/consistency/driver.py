@@ -183,7 +183,8 @@ class Phases:
         else:
             start = refined or self.video
             pairs = self.pairs(start.codes, self.monitor.validates, start.frames, plan.passes)
-        mask_images = MaskImages(folder, PairDataset(self.video, pairs.dataset.codes, "anchor", None))
+        anchor_pairs = PairDataset(self.video, pairs.dataset.codes, "anchor", pairs.dataset.videos.get("target"))
+        mask_images = MaskImages(folder, anchor_pairs)
         callbacks = [mask_images, *self.monitor.callbacks(phase, folder, follows_phase1=refined is not None)]
         if plan.trainer.device_count > 1:  # other processes train, and one of them needs this one's GPU
             module.cpu()

@@ -167,7 +167,8 @@ class PairDataset(Dataset):
         images = {name: video.images(pair) for name, video in self.videos.items()}
         if self.masks is not None:
             size = images["direct"].shape[-1]
-            images["unoccluded"] = self.masks.unoccluded(pair, pair[::-1], size)
+            # A target keeps each frame's teeth. Without one, every open mouth would come to look like the anchor's.
+            images["unoccluded"] = self.masks.unoccluded(pair, pair[::-1], size, mask_open="target" not in images)
             images["parts"] = self.masks.parts(pair, size)
         return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images}
 

@@ -36,10 +36,11 @@ class PartMasks(ABC):
         """Return (1, 1, S, S), which is 1 where the parts are on average."""
 
     @abstractmethod
-    def unoccluded(self, frames: Sequence[int], others: Sequence[int], size: int) -> Tensor:
+    def unoccluded(self, frames: Sequence[int], others: Sequence[int], size: int, mask_open: bool = False) -> Tensor:
         """Return (B, 1, S, S) for B pairs of frames, which is 0 at a part that opens or closes between the two.
 
-        The mask lies on the pixel grid of ``frames``.
+        The mask lies on the pixel grid of ``frames``. With ``mask_open``, it is also 0 at a part that stays open, if
+        its inside can change. A mouth shows teeth in one frame, and the tongue in another.
         """
 
     @abstractmethod

@@ -51,10 +51,13 @@ class OpeningMasks(PartMasks):
     def mean_parts(self, size: int) -> Tensor:
         return _covering(self.openings.mean(0, keepdim=True), size)
 
-    def unoccluded(self, frames: Sequence[int], others: Sequence[int], size: int) -> Tensor:
+    def unoccluded(self, frames: Sequence[int], others: Sequence[int], size: int, mask_open: bool = False) -> Tensor:
         current = self.openings[list(frames)]
         other = self.openings[list(others)]
-        changed = (((current - other)[..., 4].abs() - GAP_RAMP[0]) / (GAP_RAMP[1] - GAP_RAMP[0])).clamp(0, 1)
+        gap_change = (current - other)[..., 4].abs()
+        if mask_open:  # the mouth is compared with a closed one
+            gap_change[:, 0] = current[:, 0, 4].maximum(other[:, 0, 4])
+        changed = ((gap_change - GAP_RAMP[0]) / (GAP_RAMP[1] - GAP_RAMP[0])).clamp(0, 1)
         centres = current[..., :2].clone()
         radii = current[..., 2:4].maximum(other[..., 2:4])
         centres[:, 0, 1] -= ABOVE_MOUTH / 2
