@@ -126,7 +126,7 @@ class Recipe:
     visibility: float  # k of M^vis = exp(-k eps)
     outside_power: float  # power of (1 - M^PD) in Eq. 6
     mask_eps: bool = True  # L_eps is weighted by M^vis, as in the released code; otherwise it covers all pixels
-    mask_parts: bool = True  # eyes and mouth count as occluded while they open or close; not in the paper
+    mask_parts: bool = True  # blinks and speech count as occlusions; not in the paper
     detach_masks: bool  # stop gradients at the masks; otherwise masking out pixels also lowers the loss
     # Where phase 1 starts: at the direct edit ("zero"), near it ("random"), or at solved residuals, which bring
     # it close to a solved target ("solved") or make it change little ("calm"). "calm" acts like "solved" if no motion
