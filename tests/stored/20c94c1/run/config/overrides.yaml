@@ -1,0 +1,9 @@
+- clip.path=clips/a.mp4
+- align.landmarks_path=points.npy
+- edit=smile
+- phase=both
+- inversion=encoder
+- phase1.epochs=1
+- phase2.epochs=1
+- logger.wandb=disabled
+- output.cache=cache_old

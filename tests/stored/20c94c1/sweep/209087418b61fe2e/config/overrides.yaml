@@ -1,0 +1,12 @@
+- clip.path=clips/a.mp4
+- align.landmarks_path=points.npy
+- lambda_r=200
+- alpha=0.04
+- edit=smile
+- phase=both
+- inversion=encoder
+- phase1.epochs=1
+- phase2.epochs=1
+- logger.wandb=disabled
+- output.cache=cache_old
+- sweep.name=oldest

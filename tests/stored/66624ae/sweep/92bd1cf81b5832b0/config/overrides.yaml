@@ -1,0 +1,10 @@
+- clip.path=clips/b.mp4
+- alpha=0.12
+- edit=smile
+- phase=latent
+- inversion=encoder
+- phase1.steps=3
+- metrics.every_epochs=0
+- logger=csv
+- trainer.num_threads=1
+- sweep.name=study
