@@ -3,7 +3,6 @@
 import copy
 import json
 import pickle
-import runpy
 import shutil
 
 import numpy as np
@@ -56,18 +55,13 @@ def test_a_saved_result_has_a_runs_files_and_loads_exactly(saved, tmp_path):
     assert generator[2].weight.equal(before["2.weight"])
 
 
-@pytest.mark.parametrize(
-    ("release", "name"),
-    [
-        ("7295b76", "own"),
-        *(pytest.param(commit, "run", marks=pytest.mark.slow) for commit in ("7295b76", "247d25e", "8173fcd")),
-    ],
-)
-def test_a_result_of_an_earlier_release_renders_its_frames(release, name):
-    if not (folder := ROOT.parent / "shared" / "stored" / release / name).is_dir():
+@pytest.mark.slow
+@pytest.mark.parametrize("release", ["7295b76", "247d25e", "8173fcd"])
+def test_an_earlier_result_of_the_published_generator_renders_its_frames(release):
+    """These show real people, and have 6 MB each. ``tests/stored`` has the results of a toy generator."""
+    if not (folder := ROOT.parent / "shared" / "stored" / release / "run").is_dir():
         pytest.skip(f"no {folder}")
-    decoders = runpy.run_path(folder.parents[2] / "data" / "inputs" / "own_data" / "codes" / "decoders.py")
-    result = tempcons.load(folder, decoders["Decoder"]() if name == "own" else None)
+    result = tempcons.load(folder)
     stored = np.array(Image.open(folder / "last_frame.png"), int)
     assert np.abs(to_frames(result.moved_frames)[-1] - stored).max() <= 2
 
