@@ -1,4 +1,4 @@
-"""Lists the clips that a folder of videos, a pattern, or a text file of paths stands for."""
+"""Lists the clips that a folder, a pattern, or a text file of paths stands for."""
 
 import codecs
 import glob
@@ -6,21 +6,26 @@ import os
 import re
 from collections.abc import Sequence
 from fnmatch import fnmatch
+from itertools import takewhile
 from pathlib import Path
 
 from tempcons.errors import InputError
 from tempcons.video.clip import DEMO
-from tempcons.video.images import VIDEO_SUFFIXES, image_paths, is_photo, natural_key, separate_videos
+from tempcons.video.clip_search import Search, find_clips, is_result_folder
+from tempcons.video.images import is_photo, natural_key
 from tempcons.video.read import check_source
 
 LIST_SUFFIXES = (".txt", ".lst", ".list")
+NAME_THE_RESULTS = "to edit results again, name their files, as in 'outputs/*/*/full.mp4'"
 
 
 def clips_in_set(name: str) -> list[str] | None:
     """Return the paths of a set of clips; None if ``name`` is a single clip, such as a folder of frames, or is missing.
 
+    A warning names the pictures, videos and results that are left out.
+
     Raises:
-        InputError: a pattern or a text file names no clip.
+        InputError: a pattern or a text file names no clip, or a folder holds only runs or is too large to search.
     """
     path = Path(os.path.expanduser(name))
     if name == DEMO:
@@ -30,50 +35,62 @@ def clips_in_set(name: str) -> list[str] | None:
         return matching_clips([name]) if is_pattern else None
     if not path.is_dir():
         return _listed_clips(path) if path.suffix.lower() in LIST_SUFFIXES else None
-    clips = _clips_in_folder(path)
-    if not clips:  # data sets often have a subfolder for each person, or for the frames of each clip
-        clips = [clip for child in _sorted_matches(path, "*/") for clip in _clips_in_folder(child)]
-    return None if clips in ([], [path]) else list(map(str, clips))
+    search = find_clips([path])
+    if search.results and not search.clips:
+        raise InputError("clip", f"{path} holds only results of tempcons", NAME_THE_RESULTS)
+    search.warn()
+    return None if search.clips in ([], [path]) else list(map(str, search.clips))
 
 
 def matching_clips(patterns: Sequence[str], excluded: Sequence[str] = ()) -> list[str]:
     """Return the clips that match any of the patterns, in natural order. ``**`` matches any depth of folders.
 
     Args:
-        excluded: patterns for the paths or the file names to leave out.
+        excluded: patterns for the paths, or the names of files and folders, to leave out.
 
     Raises:
-        InputError: there are none.
+        InputError: there are none, or a folder is too large to search.
     """
-    matches = [path for pattern in patterns for path in _sorted_matches(Path(), os.path.expanduser(pattern))]
-    clips = []
-    for path in matches:
-        if path.is_dir():
-            clips += _clips_in_folder(path)
-        elif path.suffix.lower() in VIDEO_SUFFIXES:
-            clips.append(path)
-    if not clips:  # then the pattern asks for a rare format
-        clips = [path for path in matches if path.is_file() and not is_photo(path)]
-    for pattern in excluded:
-        clips = [path for path in clips if not fnmatch(str(path), pattern) and not fnmatch(path.name, pattern)]
+    searches = [_search_pattern(os.path.expanduser(pattern), excluded) for pattern in patterns]
+    clips = [path for search in searches for path in search.clips if not _is_excluded(path, excluded)]
     if not clips:
         remedy = f"the working directory is {Path.cwd()}"
-        if any(map(is_photo, matches)):
+        if any(search.pictures for search in searches):
             remedy = "for the frames of a clip, give their folder"
+        elif any(search.results for search in searches):
+            remedy = NAME_THE_RESULTS
         raise InputError("clip", f"no clip matches {', '.join(patterns)}", remedy)
+    for search in searches:
+        search.warn()
     return list(map(str, clips))
 
 
-def _sorted_matches(folder: Path, pattern: str) -> list[Path]:
-    names = glob.glob(pattern, root_dir=folder, recursive=True)
-    return [folder / name for name in sorted(names, key=natural_key)]
+def _search_pattern(pattern: str, excluded: Sequence[str]) -> Search:
+    """Find the clips of one pattern. Runs, sweeps and caches count only if the pattern points at them."""
+    names = sorted(glob.glob(pattern, recursive=True), key=natural_key)
+    matches = [path for path in map(Path, names) if not _is_excluded(path, excluded)]
+    parts = Path(pattern).parts
+    start = Path(*takewhile(lambda part: not glob.has_magic(part), parts))
+    result_folders = {path: _result_folder_of(path, start) for path in matches}
+    others = [path for path in matches if not result_folders[path]]
+    search = find_clips(others)
+    is_blind = "**" in parts and glob.has_magic(parts[-1]) and not is_result_folder(start)
+    if not search.has_originals and not is_blind and others != matches:
+        return find_clips(matches)
+    search.results += filter(None, result_folders.values())
+    if not search.clips:  # then the pattern asks for a rare format
+        search.clips = [path for path in others if path.is_file() and not is_photo(path)]
+    return search
 
 
-def _clips_in_folder(folder: Path) -> list[Path]:
-    """Return a folder's videos, or the folder itself if it holds frames. One that can't be read fails in its job."""
-    if not os.access(folder, os.R_OK):
-        return [folder]
-    return separate_videos(folder) or ([folder] if image_paths(folder) else [])
+def _result_folder_of(path: Path, start: Path) -> Path | None:
+    """Return the outermost run, sweep or cache below ``start`` that is or holds a path."""
+    folders = [*reversed(path.parents), path][len(start.parts) :]
+    return next(filter(is_result_folder, folders), None)
+
+
+def _is_excluded(path: Path, patterns: Sequence[str]) -> bool:
+    return any(fnmatch(str(path), pattern) or fnmatch(path.name, pattern) for pattern in patterns)
 
 
 def _listed_clips(file: Path) -> list[str]:

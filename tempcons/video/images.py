@@ -71,10 +71,26 @@ def image_paths(folder: Path) -> list[Path]:
     return [path for path in _visible_files(folder) if path.suffix.lower() in IMAGE_SUFFIXES]
 
 
+def videos_and_subfolders(folder: Path) -> list[Path]:
+    """List what may be or hold a clip in a folder, in natural order."""
+    return [path for path in _visible_files(folder) if path.suffix.lower() in VIDEO_SUFFIXES or os.path.isdir(path)]
+
+
+def holds_frames(folder: Path) -> bool:
+    """Whether a folder is one clip: its numbered images outnumber its videos and subfolders.
+
+    An image with the name of a video or subfolder is its thumbnail, and doesn't count.
+    """
+    others = videos_and_subfolders(folder)
+    names = {path.stem for path in others}
+    frames = [path for path in image_paths(folder) if re.search(r"\d", path.stem) and path.stem not in names]
+    return len(frames) > len(others)
+
+
 def separate_videos(folder: Path) -> list[Path]:
-    """List the videos of a folder in natural order, or none if it mostly holds the frames of one clip."""
+    """List the videos of a folder in natural order, or none if it holds the frames of one clip."""
     videos = [path for path in _visible_files(folder) if path.suffix.lower() in VIDEO_SUFFIXES]
-    return videos if videos and len(image_paths(folder)) <= len(videos) else []
+    return videos if videos and not holds_frames(folder) else []
 
 
 def list_images(folder: Path) -> list[Path]:

@@ -1,0 +1,122 @@
+"""Searches folders for clips, at any depth, and keeps tempcons' own results out of them."""
+
+import logging
+import os
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from tempcons.base.cache.usage import RUNS
+from tempcons.base.runtime.run_folder import is_run_folder
+from tempcons.base.settings.saved_run import SWEEP_FILE
+from tempcons.errors import InputError
+from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, holds_frames, image_paths, videos_and_subfolders
+from tempcons.video.limits import MAX_FOLDER_FILES
+from tempcons.video.read import open_video
+
+log = logging.getLogger(__name__)
+
+NAMED_PATHS = 3  # how many paths a warning names
+
+
+@dataclass
+class Search:
+    """The clips that were found, and what was left out."""
+
+    clips: list[Path] = field(default_factory=list)
+    pictures: list[Path] = field(default_factory=list)  # images that are no frames, such as thumbnails
+    beside_frames: list[Path] = field(default_factory=list)  # videos and subfolders in a folder of frames
+    results: list[Path] = field(default_factory=list)  # videos, runs, sweeps and caches that tempcons wrote
+    has_originals: bool = False  # whether the clips are other than tempcons' results
+    picture_folders: list[Path] = field(default_factory=list)  # the searched folders in which ``pictures`` lie
+    _visited: set[str] = field(default_factory=set)
+
+    def add(self, path: Path) -> None:
+        """Add a file, or all that a folder holds; InputError if that is too much."""
+        if os.path.isdir(path):
+            self._add_folder(path)
+        elif path.suffix.lower() in VIDEO_SUFFIXES:
+            self.clips.append(path)
+        elif path.suffix.lower() in IMAGE_SUFFIXES:
+            self.pictures.append(path)
+
+    def warn(self) -> None:
+        """Name what was left out."""
+        _warn(self.pictures, "pictures that aren't the numbered frames of a clip")
+        _warn(self.beside_frames, "what lies beside the frames of a clip")
+        _warn(self.results, "tempcons' own results")
+
+    def _add_folder(self, folder: Path) -> None:
+        if (target := os.path.realpath(folder)) in self._visited:  # a link may lead back up
+            return
+        self._visited.add(target)
+        if len(self._visited) > MAX_FOLDER_FILES:
+            finding = f"the search for clips ended at {folder}, after {MAX_FOLDER_FILES} folders"
+            raise InputError("clip", finding, "give a smaller folder, or a text file that lists the clips")
+        if not os.access(folder, os.R_OK):  # its job fails, with the reason
+            self.clips.append(folder)
+            return
+        children = videos_and_subfolders(folder)
+        if holds_frames(folder):
+            self.clips.append(folder)
+            self.beside_frames += children
+            return
+        if pictures := image_paths(folder):
+            self.pictures += pictures
+            self.picture_folders.append(folder)
+        for child in children:
+            if is_result_folder(child):
+                self.results.append(child)
+            else:
+                self.add(child)
+
+
+def find_clips(paths: Iterable[Path]) -> Search:
+    """Return the videos and the folders of frames among some paths and below them, in their order.
+
+    Videos that tempcons edited count only if there is no other clip, as the user then means to edit them further.
+    The same holds for folders of images without numbers.
+
+    Raises:
+        InputError: there are too many files or folders.
+    """
+    search = Search()
+    for path in paths:
+        search.add(path)
+    search.clips = list(dict.fromkeys(search.clips))
+    if not search.clips:
+        folders = set(search.picture_folders)
+        search.clips = [folder for folder in search.picture_folders if folders.isdisjoint(folder.parents)]
+    clips = set(search.clips)  # a pattern with ** matches a folder, and also what is in it
+    search.pictures = [path for path in search.pictures if path.parent not in clips]
+    search.beside_frames = [path for path in search.beside_frames if path not in clips]
+    edited = set(filter(_is_edited_video, search.clips))
+    search.has_originals = len(edited) < len(search.clips)
+    if search.has_originals:
+        search.results += [clip for clip in search.clips if clip in edited]
+        search.clips = [clip for clip in search.clips if clip not in edited]
+    return search
+
+
+def is_result_folder(path: Path) -> bool:
+    """Return whether a path is the folder of a run, a sweep or a cache."""
+    return is_run_folder(path) or os.path.isfile(path / SWEEP_FILE) or os.path.isdir(path / RUNS)
+
+
+def _is_edited_video(path: Path) -> bool:
+    """Recognise a result by its comment, since ``tempcons apply`` and the page write theirs to plain folders."""
+    if not os.path.isfile(path):
+        return False
+    try:
+        with open_video(path) as video:
+            return any(value.startswith("Edited video") and "tempcons" in value for value in video.metadata.values())
+    except InputError:  # its job fails, with the reason
+        return False
+
+
+def _warn(paths: Sequence[Path], what: str) -> None:
+    names = list(dict.fromkeys(map(str, paths)))
+    if len(names) > NAMED_PATHS:
+        names[NAMED_PATHS:] = [f"and {len(names) - NAMED_PATHS} more"]
+    if names:
+        log.warning("clip: left out %s: %s", what, ", ".join(names))
