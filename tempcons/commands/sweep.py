@@ -7,14 +7,14 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-import pandas as pd
-
 from tempcons.base.settings import old_names
 from tempcons.base.settings.cli import report_errors
 from tempcons.commands import new_parser
-from tempcons.run.sweep.folders import is_sweep, root_of
+from tempcons.run.sweep.clips import describe_earlier_clips
+from tempcons.run.sweep.folders import is_sweep
 from tempcons.run.sweep.results import command_line, count_states, describe_skipped, metrics_of, read_jobs
-from tempcons.run.sweep.summary import summarise, summary_text, with_columns
+from tempcons.run.sweep.study import Study, read_study
+from tempcons.run.sweep.summary import summarise, summary_text
 from tempcons.run.sweep.tables import FORMATS, MARKUPS, jobs_table, on_common_clips, paper_table, to_csv, to_text
 
 DESCRIPTION = """Read a sweep, or create its dashboard. DIR may also be a folder of single runs, or several runs.
@@ -36,6 +36,7 @@ def main(arguments: Sequence[str]) -> None:
     parser.add_argument("--out", type=Path, metavar="FOLDER", help="write the plot, or a table in all formats, here")
     parser.add_argument("--table", choices=("1", "2", "3"), help="number of the paper's table")
     parser.add_argument("--each-clip", action="store_true", help="give each clip its own rows in the table")
+    parser.add_argument("--all-clips", action="store_true", help="add the clips that only earlier commands had")
     parser.add_argument("--columns", type=_names, metavar="A,B", help="the table's columns, such as e_warp,lpips")
     parser.add_argument("--project", help="the dashboard's W&B project; default: WANDB_PROJECT, or tempcons")
     parser.add_argument("--group", metavar="NAME", help="the sweep that the dashboard shows; default: all runs")
@@ -68,41 +69,41 @@ def _names(text: str) -> list[str]:
 def read_folders(folders: list[str], options: argparse.Namespace) -> None:
     """Run an action on a sweep or on single runs, and print how many of the jobs are done."""
     experiment = f"table{options.table}" if options.command == "paper" and options.table else None
-    jobs = read_jobs(folders, experiment=experiment)
-    root = root_of(folders)
+    study = read_study(folders, experiment=experiment, all_clips=options.all_clips)
+    name = study.root.resolve().name
     if options.command == "status":
-        print(jobs.reset_index().to_string(index=False, na_rep="-"))
+        print(study.jobs.reset_index().to_string(index=False, na_rep="-"))
     elif options.command == "report":
         # Imported here because it loads torch, which the other commands don't need.
         from tempcons.run.sweep.page import write_sweep_page
 
-        print(f"report: {write_sweep_page(folders)}")
+        print(f"report: {write_sweep_page(folders, options.all_clips)}")
     elif options.command == "plot":
         from tempcons.run.sweep.plot import write_plot  # loads matplotlib
 
-        path = (options.out or root) / f"{root.resolve().name}.png"
-        print(f"plot: {write_plot(jobs_table(jobs, metrics_of(jobs, root)), path)}")
+        path = (options.out or study.root) / f"{name}.png"
+        print(f"plot: {write_plot(jobs_table(study.jobs, metrics_of(study)), path)}")
     else:
         format_table = format_summary if options.command == "table" else format_paper_table
-        texts = format_table(jobs, metrics_of(jobs, root), options)
+        texts = format_table(study, options)
         if options.out is None:
             print(texts[options.format], end="")
         else:
-            write_tables(texts, options.out, root.resolve().name)
-    print(*describe_skipped(jobs), count_states(jobs), sep="\n", file=sys.stderr)
+            write_tables(texts, options.out, name)
+    has_notes = options.command in ("table", "paper", "report") and options.format != "csv"
+    left_out = [] if has_notes else describe_earlier_clips(study.left_out)
+    print(*left_out, *describe_skipped(study.jobs), count_states(study.jobs), sep="\n", file=sys.stderr)
 
 
-def format_summary(jobs: pd.DataFrame, metrics: pd.DataFrame, options: argparse.Namespace) -> dict[str, str]:
+def format_summary(study: Study, options: argparse.Namespace) -> dict[str, str]:
     """Return the output of ``table`` in each format."""
-    table = jobs_table(jobs, metrics)
-    sections = summarise(table, jobs, options.each_clip)
-    if options.columns:
-        sections = with_columns(sections, options.columns)
+    table = jobs_table(study.jobs, metrics_of(study))
+    sections = summarise(table, study, options.each_clip, options.columns)
     command = command_line(options.targets)
     return {kind: summary_text(sections, kind, command) for kind in MARKUPS} | {"csv": to_csv(table)}
 
 
-def format_paper_table(jobs: pd.DataFrame, metrics: pd.DataFrame, options: argparse.Namespace) -> dict[str, str]:
+def format_paper_table(study: Study, options: argparse.Namespace) -> dict[str, str]:
     """Return the output of ``paper`` in each format."""
     folders = options.targets
     command = command_line(folders)
@@ -110,9 +111,10 @@ def format_paper_table(jobs: pd.DataFrame, metrics: pd.DataFrame, options: argpa
     if ran_another_table or not is_sweep(folders):
         number = ["--table", options.table] if options.table else []
         command = shlex.join(["tempcons", "sweep", "paper", *folders, *number])
-    metrics, notes = on_common_clips(metrics, jobs)
+    metrics, notes = on_common_clips(metrics_of(study), study.jobs)
     if notes and options.format == "csv":  # which has no place for them
         print(*notes, sep="\n", file=sys.stderr)
+    notes += describe_earlier_clips(study.left_out)
     table = paper_table(metrics, options.table)
     return {kind: to_text(table, kind, command, notes) for kind in MARKUPS} | {"csv": to_csv(table)}
 

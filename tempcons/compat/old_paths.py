@@ -205,7 +205,11 @@ RENAMED = {
     },
     "run.stages.each_person": {"PersonEdit": "PersonResult"},
     "run.sweep.page": {"front": "pareto_front"},
-    "run.sweep.results": {"count": "count_states", "describe": "describe_job", "planned": "planned_jobs"},
+    "run.sweep.results": {
+        "count": "count_states",
+        "describe": "describe_job",
+        "planned": "run.sweep.study.planned_jobs",
+    },
     "tools.keyframes.keyframe": {"Patch": "FramePatch"},
 }
 # Functions and classes that kept their names: the current name of the module that had them, the new module, the names.
@@ -224,6 +228,7 @@ RELOCATED = (
     ("run.metrics.table", "run.metrics.columns", "columns_of write_per_frame"),
     ("run.preflight", "networks.device", "explain_memory"),
     ("run.sweep.names", "base.settings.hydra_internals", "expand_jobs"),
+    ("run.sweep.results", "run.sweep.study", "planned_jobs"),
     ("tools.keyframes.matching", "tools.registration", "align"),
 )
 for _module, _new, _names in RELOCATED:

@@ -39,7 +39,7 @@ from tempcons.video.clip import ClipConfig
 from tempcons.video.output import RenderConfig
 
 # The fields of Config that are no settings.
-DERIVED = ("composed", "others", "mesh_recipe", "may_run_own_code", "typed")
+DERIVED = ("composed", "others", "mesh_recipe", "may_run_own_code", "origin")
 
 
 @dataclass(frozen=True)
@@ -98,7 +98,7 @@ class Config(MethodSettings):
     dry_run: bool
     others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
     may_run_own_code: bool = False  # the settings name a class that isn't bundled, or come from a user's folder
-    typed: tuple[str, ...] = dataclasses.field(default=(), compare=False)  # the settings that the command line names
+    origin: Origin = dataclasses.field(default=Origin(), compare=False)  # the files and overrides of the settings
 
     def __post_init__(self) -> None:
         super().__post_init__()
@@ -113,6 +113,11 @@ class Config(MethodSettings):
         if self.composites and self.stitch.tuning is not None and self.edit.domain == "out":
             finding = f"stitch tuning is only for in-domain edits, and edit={self.edit.name} is a style"
             raise ConfigError("config", finding, "set stitch=feather")
+
+    @property
+    def typed(self) -> list[str]:
+        """The settings that the command line names."""
+        return self.origin.typed_settings
 
     @property
     def title(self) -> str:
@@ -199,8 +204,7 @@ def parse(config: DictConfig, origin: Origin) -> Config:
         first, *others = (_parse(raw, values, origin) for values in settings_per_person(composed))
     warn_of_edit_with_people(composed)
     has_own_code = bool(origin.folders) or any(part.target not in BUNDLED for part in components_in(composed))
-    typed = tuple(origin.typed_settings)
-    return dataclasses.replace(first, others=tuple(others), may_run_own_code=has_own_code, typed=typed)
+    return dataclasses.replace(first, others=tuple(others), may_run_own_code=has_own_code, origin=origin)
 
 
 def _parse(raw: dict[str, Any], composed: dict[str, Any], origin: Origin) -> Config:

@@ -14,7 +14,9 @@ from hydra.core.hydra_config import HydraConfig
 from omegaconf import DictConfig
 
 from tempcons.base.cache import write_json
+from tempcons.base.settings.recipes import plain_values
 from tempcons.errors import ConfigError
+from tempcons.run.record import recorded
 from tempcons.run.sweep import job
 from tempcons.run.sweep.search import Objectives
 
@@ -55,7 +57,8 @@ def stand_in(config: DictConfig, folder: Path) -> dict[str, float]:
     if is_first and str(config.alpha) == os.environ.get("SWEEP_APP_STOP_AT"):
         (folder / "waiting").touch()
         time.sleep(600)
-    return write_results(folder, config.lambda_r, config.alpha, config.phase)
+    with recorded(folder, plain_values(config), job.job_origin()):
+        return write_results(folder, config.lambda_r, config.alpha, config.phase)
 
 
 @hydra.main(version_base=None, config_path=str(CONF), config_name="config")

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from threading import RLock
-from typing import Any
+from typing import Any, NamedTuple
 
 import hydra
 from hydra._internal.config_loader_impl import ConfigLoaderImpl
@@ -20,6 +20,7 @@ from hydra._internal.utils import get_args_parser
 from hydra.core.config_loader import ConfigLoader
 from hydra.core.config_search_path import SearchPathQuery
 from hydra.core.config_store import ConfigStore
+from hydra.core.default_element import GroupDefault
 from hydra.core.global_hydra import GlobalHydra
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.core.override_parser.types import Override
@@ -37,6 +38,15 @@ from tempcons.base.settings.folders import CONF
 GLOBAL_GROUPS = ("experiment", "local", "recipe")
 HYDRA_OWN_CONFIGS = ("hydra", "_dummy_empty_config_.yaml")  # the entries of Hydra's store that no program made
 _lock = RLock()  # Hydra's state is global, and the app has several threads
+
+
+class ConfigFile(NamedTuple):
+    """One of the files that Hydra composes a configuration from."""
+
+    name: str  # such as "budget/auto"
+    package: str  # the dotted name below which its values go
+    values: Any  # unresolved
+    options: dict[str, Any]  # the option that it selects for each group
 
 
 class FileConfigSource(file_config_source.FileConfigSource):
@@ -105,8 +115,8 @@ def compose_privately(name: str | None, overrides: Sequence[str], with_hydra: bo
 
 def read_sources(
     primary: Path, overrides: Sequence[str], folders: Sequence[Path]
-) -> tuple[list[tuple[str, str, Any]], list[tuple[str, Any]]]:
-    """Return what Hydra merges, in order: the name, package and values of each file, and the overrides' settings.
+) -> tuple[list[ConfigFile], list[tuple[str, Any]]]:
+    """Return what Hydra merges, in order: the files, and the overrides' settings.
 
     Only the private loader can be given further ``folders`` to search, and reads a single file.
     """
@@ -115,11 +125,15 @@ def read_sources(
             public.get_search_path().prepend("command-line", f"file://{folder}", SearchPathQuery("schema"))
         loader = ConfigLoaderImpl(public.get_search_path())
         plan = loader.compute_defaults_list(primary.name, list(overrides), RunMode.RUN)
-        files: list[tuple[str, str, Any]] = []
+        files = []
         for default in plan.defaults:
             if not (name := str(default.config_path)).startswith("hydra/"):
                 loaded: Any = loader.repository.load_config(name)
-                files.append((name, default.package or "", OmegaConf.to_container(loaded.config)))
+                entries = [entry for entry in loaded.defaults_list if isinstance(entry, GroupDefault)]
+                options = {
+                    str(entry.group).lstrip("/"): entry.value for entry in entries if entry.override or default.primary
+                }
+                files.append(ConfigFile(name, default.package or "", OmegaConf.to_container(loaded.config), options))
     return files, [(item.key_or_group, item.value()) for item in plan.config_overrides if not item.is_delete()]
 
 

@@ -11,7 +11,7 @@ from omegaconf import OmegaConf
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import TARGET, components_in
 from tempcons.base.settings.folders import CONF, folder_of, folders_in
-from tempcons.base.settings.hydra_internals import parse_overrides, read_sources
+from tempcons.base.settings.hydra_internals import ConfigFile, parse_overrides, read_sources
 
 Values = dict[str, Any]
 COMMAND_LINE = ""  # takes the place of a file's name
@@ -41,9 +41,15 @@ class Origin:
         return cls(tuple(overrides), own, folders[0] / hydra.job.config_name)
 
     @cached_property
+    def typed_values(self) -> Values:
+        """The value of each setting and the option of each group that the command line names; None if it is removed."""
+        overrides = parse_overrides(self.overrides)
+        return {override.key_or_group: None if override.is_delete() else override.value() for override in overrides}
+
+    @property
     def typed_names(self) -> list[str]:
         """The settings and groups that the command line names."""
-        return [override.key_or_group for override in parse_overrides(self.overrides)]
+        return list(self.typed_values)
 
     @cached_property
     def typed_settings(self) -> list[str]:
@@ -57,9 +63,19 @@ class Origin:
         """Each file, as in "budget/auto", with the unresolved values that it sets. The command line comes last."""
         if self.primary is None:
             return []
-        files, overrides = read_sources(self.primary, self.overrides, [*self.folders, CONF])
+        files, overrides = self._read
         typed: Values = reduce(merged, (_nested(name, value) for name, value in overrides), {})
-        return [*((file, _nested(package, values)) for file, package, values in files), (COMMAND_LINE, typed)]
+        return [*((file.name, _nested(file.package, file.values)) for file in files), (COMMAND_LINE, typed)]
+
+    @property
+    def files(self) -> dict[str, tuple[Values, Values]]:
+        """The unresolved values that each file sets and the options that it selects, by its name and its package."""
+        files, _ = self._read
+        return {f"{file.name}@{file.package}": (_nested(file.package, file.values), file.options) for file in files}
+
+    @cached_property
+    def _read(self) -> tuple[list[ConfigFile], list[tuple[str, Any]]]:
+        return read_sources(self.primary, self.overrides, [*self.folders, CONF]) if self.primary else ([], [])
 
     def set_after(self, file: str) -> Values | None:
         """Return the values that later files and the command line set; None if the file isn't among the sources."""

@@ -1,21 +1,21 @@
 """Hydra callback that runs before and after a sweep."""
 
-import math
 import shutil
 import sys
 from importlib import import_module
 from pathlib import Path
 from typing import Any
 
-from hydra.core.global_hydra import GlobalHydra
-from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.experimental.callback import Callback
-from omegaconf import DictConfig
+from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.settings.argument import setting_name
 from tempcons.base.settings.cli import report_errors
+from tempcons.base.settings.hydra_internals import expand_jobs, parse_overrides
+from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.saved_run import load_saved_run
 from tempcons.errors import ConfigError, InputError
+from tempcons.run.sweep.history import note_command
 from tempcons.run.sweep.launchers import check_devices, prepare_launcher
 from tempcons.run.sweep.names import sweep_arguments, swept_settings
 from tempcons.run.sweep.search import describe_best, is_search, prepare_search
@@ -43,10 +43,9 @@ class SweepCallback(Callback):
             check_devices(config, config.hydra)
             if is_search(config.hydra):
                 prepare_search(config)
-                job_count = config.hydra.sweeper.get("n_trials", sys.maxsize)
-            else:
-                job_count = count_jobs(sweep_arguments(config.hydra.sweeper.params, config.hydra.overrides.task))
-            prepare_launcher(config, job_count)
+            jobs = [] if is_search(config.hydra) else list_jobs(config.hydra)
+            prepare_launcher(config, len(jobs) or config.hydra.sweeper.get("n_trials", sys.maxsize))
+            note_command(Path(folder), jobs)
         print(f"sweep: {folder}", flush=True)
 
     def on_multirun_end(self, config: DictConfig, **kwargs: Any) -> None:
@@ -83,15 +82,16 @@ class SweepCallback(Callback):
 
 def print_results(folder: Path, latest: set[str]) -> None:
     """Print the table of all finished jobs in a sweep's folder. ``latest`` names the jobs of this command."""
-    from tempcons.run.sweep.results import metrics_of, read_jobs
+    from tempcons.run.sweep.results import metrics_of
+    from tempcons.run.sweep.study import read_study
     from tempcons.run.sweep.summary import summarise, terminal_text
     from tempcons.run.sweep.tables import jobs_table
 
-    jobs = read_jobs(folder)
-    table = jobs_table(jobs, metrics_of(jobs, folder))
+    study = read_study(folder)
+    table = jobs_table(study.jobs, metrics_of(study))
     earlier = ", including jobs of earlier commands" if set(table.job) - latest else ""
     width = shutil.get_terminal_size(fallback=(LOG_WIDTH, 0)).columns
-    text = terminal_text(summarise(table, jobs), width)
+    text = terminal_text(summarise(table, study), width)
     print(f"\nResults of the sweep {folder.name}{earlier}\n\n{text}\n", flush=True)
 
 
@@ -109,19 +109,18 @@ def print_best(config: DictConfig, trials: list[Path]) -> None:
     print(*describe_best(config, logged), "", sep="\n", flush=True)
 
 
-def count_jobs(arguments: list[str]) -> int:
-    """Return the size of a grid; ConfigError if a swept setting has no values, or infinitely many."""
-    hydra = GlobalHydra.instance()
-    parser = OverridesParser.create(hydra.config_loader() if hydra.is_initialized() else None)
-    counts = {}  # by setting, because the command line replaces the values of an experiment's grid
-    for override in parser.parse_overrides(arguments):
+def list_jobs(hydra: Any) -> list[tuple[str, ...]]:
+    """Return the overrides of each job of a grid; ConfigError if a swept setting has no values, or infinitely many."""
+    task: Any = OmegaConf.to_container(hydra.overrides.task)  # unresolved, as the jobs get it
+    arguments = sweep_arguments(hydra.sweeper.params, task)
+    for override in parse_overrides(arguments):
         if override.is_interval_sweep():
             raise ConfigError("sweep", f"{override.input_line} is not a grid", "use range(), or hydra/sweeper=pareto")
-        count = len(list(override.sweep_string_iterator())) if override.is_sweep_override() else 1
-        if not count:
-            raise ConfigError("sweep", f"{override.input_line} has no values", "--help lists the options of each group")
-        counts[override.get_key_element()] = count
-    return math.prod(counts.values())
+    search_path = [f"file://{folder}" for folder in Origin.of_job(hydra).folders]
+    if jobs := expand_jobs(arguments, search_path):
+        return jobs
+    empty = next(argument for argument in arguments if not expand_jobs([argument], search_path))
+    raise ConfigError("sweep", f"{empty} has no values", "--help lists the options of each group")
 
 
 def require_plugin(config: DictConfig, kind: str, extra: str) -> None:

@@ -33,3 +33,20 @@ def describe_left_out(clips: Iterable[str], kept: Collection[str], of: str = "al
     """Return a sentence that names the clips that aren't ``kept``, if there are any."""
     left_out = [clip for clip in dict.fromkeys(clips) if clip not in kept]
     return [f"Left out of {of}, because a job failed or is missing: {'; '.join(left_out)}."] if left_out else []
+
+
+def describe_earlier_clips(clips: Collection[str]) -> list[str]:
+    """Return a sentence that names the clips that a sweep's latest command doesn't have, if there are any."""
+    text = f"Left out, because the latest command doesn't have them: {'; '.join(clips)}. --all-clips adds them."
+    return [text] if clips else []
+
+
+def describe_differences(jobs: pd.DataFrame, clip: str, names: Iterable[str]) -> list[str]:
+    """Return a sentence for each of these settings that differs between the clips, whose means would hide that."""
+    sentences = []
+    for name in names:
+        values = jobs.drop_duplicates(clip).set_index(clip)[name].fillna("default")
+        if name != "clip" and values.nunique() > 1:  # that group's option is only another name of the clip
+            listed = "; ".join(f"{value} for {path}" for path, value in values.items())
+            sentences.append(f"The clips differ in {name}: {listed}.")
+    return sentences

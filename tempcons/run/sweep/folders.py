@@ -8,6 +8,7 @@ from typing import Any
 from tempcons.base.runtime.run_folder import is_run_folder
 from tempcons.base.settings.saved_run import SWEEP_FILE, read_when_written
 from tempcons.errors import InputError
+from tempcons.run.sweep.history import COMMANDS
 from tempcons.run.sweep.job import STATUS_FILES, has_metrics, read_status
 
 Folders = str | Path | Sequence[str | Path]
@@ -28,58 +29,70 @@ def root_of(folders: Folders) -> Path:
     paths = as_paths(folders)
     if len(paths) == 1 and not is_run_folder(paths[0]):
         return paths[0]
-    return Path(os.path.commonpath([run.parent for run in find_runs(paths)]))
+    parents = [part if is_whole else part.parent for part, is_whole in sweeps_and_runs(paths).items()]
+    return Path(os.path.commonpath(parents))
 
 
 def is_sweep(folders: Folders) -> bool:
-    """Return whether this is the folder of one sweep. That of a search has no saved command, but only jobs."""
+    """Return whether this is the folder of one sweep. A search of an earlier release has only its jobs."""
     folder, *others = as_paths(folders)
-    if others or (folder / SWEEP_FILE).is_file():
+    if others or any((folder / name).is_file() for name in (SWEEP_FILE, COMMANDS)):
         return not others
     runs = list(filter(is_run_folder, folder.glob("*/")))
-    return bool(runs) and all(_is_job(run) and not run.is_symlink() for run in runs)
+    return bool(runs) and all(is_job(run) and not run.is_symlink() for run in runs)
 
 
-def find_runs(folders: Folders) -> list[Path]:
-    """Return the folder of each run once, in the order of ``folders``, and within each by name.
+def sweeps_and_runs(folders: Folders) -> dict[Path, bool]:
+    """Return each sweep and each other run once, in the order of ``folders``, with whether it is a sweep.
 
     Raises:
         InputError: one of the folders has no runs.
     """
     paths = as_paths(folders)
-    runs: dict[Path, Path] = {}
+    parts: dict[Path, tuple[Path, bool]] = {}
     for path in paths:
         if path.is_file() and len(paths) > 1:  # a shell's pattern also matches the report of the runs
             continue
         start = path.resolve() if len(paths) > 1 or is_run_folder(path) else path
-        if not (inside := list(_runs_below(start, MAX_DEPTH))):
+        if not (inside := list(_parts_below(start, MAX_DEPTH))):
             raise InputError("sweep", f"no jobs in {path}", "give a sweep's folder, or a folder of finished runs")
-        for run in inside:
-            runs.setdefault(run.resolve(), run)
-    if not runs:
+        for part in inside:
+            parts.setdefault(part.resolve(), (part, not is_run_folder(part)))
+    if not parts:
         raise InputError("sweep", f"{paths[0]} is a file", "give the folders of the runs")
-    return list(runs.values())
+    return dict(part for real, part in parts.items() if real.parent not in parts)
 
 
-def _runs_below(folder: Path, depth: int) -> Iterator[Path]:
+def find_runs(sweep: Path) -> list[Path]:
+    """Return the folders of a sweep's jobs, by name."""
+    return list(filter(_was_started, sorted(sweep.glob("[!.]*/"))))
+
+
+def _parts_below(folder: Path, depth: int) -> Iterator[Path]:
     if is_run_folder(folder):
-        overrides = folder / "config" / "overrides.yaml"  # it is empty if the run was killed while Hydra wrote it
-        if not overrides.exists() or read_when_written(overrides):
-            yield folder
+        yield from filter(_was_started, [folder])
+    elif depth and is_sweep(folder):
+        yield folder
     elif depth:
         for child in sorted(folder.glob("[!.]*/")):
             if not (child.name == "latest" and child.is_symlink()):
-                yield from _runs_below(child, depth - 1)
+                yield from _parts_below(child, depth - 1)
+
+
+def _was_started(folder: Path) -> bool:
+    overrides = folder / "config" / "overrides.yaml"  # it is empty if the run was killed while Hydra wrote it
+    return is_run_folder(folder) and (not overrides.exists() or bool(read_when_written(overrides)))
 
 
 def run_status(run: Path) -> dict[str, Any]:
     """Like :func:`read_status`. A single run records no status, and is done once it has its metrics."""
-    if _is_job(run):
+    if is_job(run):
         return read_status(run)
     return {"state": "done" if has_metrics(run) else "missing"}
 
 
-def _is_job(run: Path) -> bool:
+def is_job(run: Path) -> bool:
+    """Return whether a run's folder is that of a sweep's job."""
     if any((run / name).exists() for name in STATUS_FILES):
         return True
     hydra = run / "config" / "hydra.yaml"

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shlex
+import sys
 from collections.abc import Sequence
 from typing import Any
 
@@ -19,6 +20,7 @@ from tempcons.base.settings.quoting import CLIP, GLOB, is_parsable, override_val
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import DRY_RUN
 from tempcons.run.nested_settings import flattened, format_value
+from tempcons.run.record import clip_content
 from tempcons.run.sweep.names import sweep_arguments, swept_settings
 from tempcons.run.sweep.search import is_search
 from tempcons.video.clip import DEMO
@@ -81,10 +83,12 @@ def expand_clips(config: DictConfig) -> None:
     if is_search(config.hydra):
         remedy = "search on one clip, and then compare the best settings on all clips in a grid"
         raise ConfigError("sweep", "a search would choose the easiest clip of a set", remedy)
-    clips: dict[str, str] = {}  # by file, so that none counts twice
+    clips: dict[str, str] = {}  # by content, so that none counts twice
     for value, members in zip(values, sets, strict=True):
         for clip in members or [str(value)]:
-            clips.setdefault(os.path.realpath(clip), clip)
+            first = clips.setdefault(clip_content(clip) or clip, clip)
+            if os.path.realpath(first) != os.path.realpath(clip):
+                print(f"clips: {clip} is a copy of {first}, so it is left out", file=sys.stderr)
     key = Argument.parse(given[-1]).key if given else CLIP
     expanded = f"{key}={','.join(map(quoted_if_needed, clips.values()))}"
     with flag_override(config.hydra, "readonly", False):

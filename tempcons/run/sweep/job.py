@@ -2,7 +2,6 @@
 
 import json
 import logging
-import os
 import traceback
 from collections.abc import Sequence
 from pathlib import Path
@@ -12,23 +11,21 @@ from filelock import FileLock
 from hydra.core.hydra_config import HydraConfig
 from omegaconf import DictConfig, OmegaConf
 
-from tempcons.base.cache import component_key, hash_file, hash_named_files, make_key, write_json
-from tempcons.base.cache.installation import installation_key
-from tempcons.base.cache.keys import hash_file_once
+from tempcons.base.cache import make_key, write_json
 from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.exit_codes import explain_unwritable
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.cli import report_errors
-from tempcons.base.settings.components import components_in
-from tempcons.base.settings.folders import PACKAGE, make_importable
 from tempcons.base.settings.old_names import ENDS
 from tempcons.base.settings.origin import Origin
-from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE, effect_table
+from tempcons.base.settings.recipes import plain_values
 from tempcons.errors import MissingWeightsError, TempconsError, describe_error, first_cause
 from tempcons.networks.training.job_log import begin_attempt
 from tempcons.networks.training.logger_settings import log_destinations
 from tempcons.networks.weights.registry import why_unavailable
+from tempcons.run.record import RECORD, code_digests, recorded
 from tempcons.run.sweep.gpu import reserve_gpu
+from tempcons.run.sweep.history import note_launch
 from tempcons.run.sweep.launchers import check_devices
 from tempcons.run.sweep.names import run_name
 from tempcons.run.sweep.search import Objectives, is_search, objective_names, select_objectives
@@ -47,8 +44,9 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
     """
     hydra = HydraConfig.get()
     try:
-        check_devices(config, hydra)
         with explain_unwritable():
+            note_launch(folder, job_origin().overrides)
+            check_devices(config, hydra)
             metrics = run_once(config, folder)
     except Exception as error:
         if "logged" in read_status(folder):  # it only lacked a further log, and stays finished
@@ -72,22 +70,25 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
 
 def run(config: DictConfig, folder: Path) -> dict[str, float]:
     """Check the configuration and that the clip exists, then run the pipeline; with ``codes``, only the phases."""
+    origin = job_origin()
     if config.get("codes") is not None:
         with uncollected_imports():
             from tempcons.run.own_codes import run_on_codes
 
-        return run_on_codes(config, folder, job_origin())
+        with recorded(folder, plain_values(config, throw_on_missing=False), origin):
+            return run_on_codes(config, folder, origin)
     # Imported here so that invalid settings are reported before the pipeline loads, which takes seconds.
     from tempcons.run.config import parse
     from tempcons.video.clip import DEMO, find_source
 
-    settings = parse(config, job_origin())
+    settings = parse(config, origin)
     if settings.clip.path != DEMO:  # the demo clip may have to be downloaded first
         find_source(settings.clip)
     with uncollected_imports():
         from tempcons.run import pipeline
 
-    return pipeline.run_pipeline(settings, folder)
+    with recorded(folder, settings.composed, origin):
+        return pipeline.run_pipeline(settings, folder)
 
 
 def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
@@ -104,6 +105,8 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
             logged = set(status.get("logged", []))
             if status.get("code") != code:
                 log.info("%s was finished by another version of the code, running it again", folder.name)
+            elif not (folder / RECORD).exists():
+                log.info("%s has lost its %s, running it again", folder.name, RECORD)
             elif destinations <= logged:
                 log.info("%s is already finished, skipping it", folder.name)
                 return status["metrics"]
@@ -134,24 +137,9 @@ def job_origin() -> Origin:
 
 
 def code_key(config: DictConfig, folders: Sequence[Path]) -> str:
-    """Hash our code, weights and libraries, the edit files (a stack only names them), and users' code and effects."""
-    files = [
-        path for pattern in ("*.py", "*.yaml", "*.png", "*.safetensors") for path in sorted(PACKAGE.rglob(pattern))
-    ]
-    catalogue = Catalogue(tuple(folders))
-    hashes = {str(path.relative_to(PACKAGE.parent)): hash_file_once(path) for path in files}
-    hashes |= {f"edit={name}": hash_file(path) for name, path in catalogue.files("edit").items()}
-    edits = catalogue.listing("edit")
-    settings = [OmegaConf.to_container(config, resolve=True), edits]
-    components = [component for component in components_in(settings) if not component.target.startswith("tempcons.")]
-    make_importable((component.target for component in components), catalogue.folders)
-    hashes |= {component.where: make_key("component", component_key(component)) for component in components}
-    hashes["installation"] = make_key("installation", installation_key())
-    masks = [pigment.mask for effect in effect_table().effects.values() for pigment in effect.pigments]
-    bundled_edits = Catalogue().names("edit")
-    own_edits = [values for name, values in edits.items() if name not in bundled_edits]
-    named = hash_named_files([own_edits, os.environ.get(OWN_FILE_VARIABLE), masks])
-    return make_key("code", {**hashes, "named files": named})
+    """Hash our code, weights and libraries, the edits' files, and the user's code and effects."""
+    settings: Any = OmegaConf.to_container(config, resolve=True)
+    return make_key("code", code_digests(settings, Catalogue(tuple(folders))))
 
 
 def read_status(folder: Path) -> dict[str, Any]:

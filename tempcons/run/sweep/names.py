@@ -1,7 +1,5 @@
 """Folder names of runs, sweeps and jobs. A sweep's depends only on its settings, so a restart finds its results."""
 
-import os
-import re
 import secrets
 import warnings
 from collections.abc import Mapping, Sequence
@@ -11,54 +9,27 @@ from typing import Any
 import yaml
 from omegaconf import DictConfig, OmegaConf
 
-from tempcons.base.cache import hash_file, hash_named_files, make_key
+from tempcons.base.cache import make_key
 from tempcons.base.settings.argument import setting_name
-from tempcons.base.settings.components import components_in
 from tempcons.base.settings.help import edits, program
 from tempcons.base.settings.hydra_internals import parse_overrides
-from tempcons.base.settings.quoting import FILES
+from tempcons.base.settings.quoting import CLIP
 from tempcons.base.settings.saved_run import find_saved_config, load_saved_run, read_when_written
-from tempcons.editing.sentences.paths import is_path, split_path
 from tempcons.errors import TempconsError
 from tempcons.run.nested_settings import flattened
-
-# Groups of settings that don't affect results.
-NOT_IN_KEY = ("hydra", "logger", "output", "sweep")
-# Groups whose components may write to the files that they name. A job's key must stay the same while the job runs.
-WRITERS = ("callbacks", "trainer")
-# The settings that name a folder of images, whose stages hash each image.
-FOLDERS = re.compile(r"clip\.path|edit\.(.+\.)?examples|baselines\.[^.]+(\.path)?")
+from tempcons.run.record import NOT_IN_KEY, affects_result, input_contents
 
 
 def job_key(config: DictConfig) -> str:
-    """Hash all settings that affect a job's result, and the contents of the files they name, to 16 hex digits."""
+    """Hash all that affects a job's result to 16 hex digits. A clip counts by its content, and not by its name."""
     relevant = OmegaConf.masked_copy(config, [str(name) for name in config if name not in NOT_IN_KEY])
     settings: Any = OmegaConf.to_container(relevant, resolve=True)
-    readers = {name: value for name, value in settings.items() if name not in WRITERS}
-    texts = {name: value for name, value in flattened(settings).items() if isinstance(value, str)}
-    # Other settings aren't searched, because a word such as "out" or "error" may also be the name of a log file.
-    inputs: dict[str, Any] = {component.where: component.values for component in components_in(readers)}
-    inputs |= {
-        name: value for name, value in texts.items() if name in FILES or name.startswith(("edit.", "baselines."))
-    }
-    listed = [str(item) for name in ("edit.stack", "people") for item in _as_list(flattened(settings).get(name))]
-    if files := [split_path(part)[0] for item in listed for part in (item, *re.split("[+@]", item)) if is_path(part)]:
-        inputs["stack"] = files
-    folders = {
-        name: _hash_folder(Path(value))
-        for name, value in texts.items()
-        if FOLDERS.fullmatch(name) and os.path.isdir(os.path.expanduser(value))
-    }
-    return make_key("job", {"settings": settings, "files": hash_named_files(inputs), "folders": folders})
-
-
-def _as_list(value: Any) -> list[Any]:
-    return value if isinstance(value, list) else [value]
-
-
-def _hash_folder(folder: Path) -> dict[str, str]:
-    """Return the SHA-256 of each file in a folder, by file name."""
-    return {file.name: hash_file(file) for file in folder.expanduser().iterdir() if file.is_file()}
+    unresolved: Any = OmegaConf.to_container(relevant)
+    contents = input_contents(settings)
+    # A run resolves its defaults itself, so a typed value can act differently although Hydra resolves both alike.
+    defaults = [name for name, value in flattened(unresolved).items() if "${" in str(value) and name != CLIP]
+    values = flattened(settings, keep_empty=True) | {name: contents[name] for name in contents.keys() & {CLIP}}
+    return make_key("job", {"settings": values, "contents": contents, "defaults": sorted(defaults)})
 
 
 def swept_settings(arguments: Sequence[str]) -> list[str]:
@@ -82,20 +53,12 @@ def run_name(folder: Path) -> str | None:
     except TempconsError:  # only a grid saves its command
         swept = []
     else:
-        for other in started_jobs(folder.parent):
+        for path in folder.parent.glob("*/config/overrides.yaml"):
+            other = yaml.safe_load(read_when_written(path)) or overrides  # empty if the job was killed at its start
             swept += [setting_name(override) for override in overrides if override not in other]
-    relevant = [override for override in overrides if not setting_name(override).startswith(NOT_IN_KEY)]
+    relevant = [override for override in overrides if affects_result(setting_name(override))]
     named = [override for override in relevant if setting_name(override) in swept] or relevant
     return ",".join(override.lstrip("+") for override in named) or None
-
-
-def started_jobs(sweep: Path) -> dict[tuple[str, ...], Path]:
-    """Return the folders of a sweep's jobs by their overrides, in the order in which they were last started."""
-    jobs = {}
-    for path in sorted(sweep.glob("*/config/overrides.yaml"), key=lambda path: path.stat().st_mtime):
-        if content := read_when_written(path):  # it is empty if the job was killed while Hydra wrote it
-            jobs[tuple(yaml.safe_load(content))] = path.parent.parent
-    return jobs
 
 
 def sweep_arguments(grid: Mapping[str, Any] | None, task: Sequence[str]) -> list[str]:

@@ -14,9 +14,10 @@ from matplotlib.figure import Figure
 
 from tempcons.consistency.stage_names import SOURCE
 from tempcons.run.report.page import Video, data_url, templates, title_of
-from tempcons.run.sweep.folders import Folders, is_sweep, root_of
+from tempcons.run.sweep.folders import Folders, is_sweep
 from tempcons.run.sweep.plot import ERROR_BARS, ERRORS, escape_math, plot_differences, plot_settings, plot_training
-from tempcons.run.sweep.results import command_line, count_states, describe_job, metrics_of, read_curves, read_jobs
+from tempcons.run.sweep.results import command_line, count_states, describe_job, metrics_of, read_curves
+from tempcons.run.sweep.study import read_study
 from tempcons.run.sweep.summary import summarise
 from tempcons.run.sweep.tables import group_means, jobs_table
 from tempcons.run.sweep.variants import Variant, group_jobs, has_spread, swept_columns
@@ -29,11 +30,12 @@ STYLES = ("default", "dark_background")
 MARKERS = "x+*dsv^<>ph"
 
 
-def write_sweep_page(folder: Folders) -> Path:
+def write_sweep_page(folder: Folders, all_clips: bool = False) -> Path:
     """Write ``DIR/report.html``, a self-contained page like a run's report.
 
     Args:
         folder: as for :func:`tempcons.read_jobs`. Several runs get their page in the folder that holds them all.
+        all_clips: also show the clips that the sweep's latest command doesn't have.
 
     Raises:
         InputError: ``folder`` has no jobs, or no job is finished.
@@ -42,13 +44,14 @@ def write_sweep_page(folder: Folders) -> Path:
         >>> import tempcons
         >>> tempcons.write_sweep_page("outputs/sweeps/NAME")  # doctest: +SKIP
     """
-    jobs = read_jobs(folder)
-    root = root_of(folder)
-    metrics = metrics_of(jobs, root)
+    study = read_study(folder, all_clips=all_clips)
+    jobs = study.jobs
+    root = study.root
+    metrics = metrics_of(study)
     table = jobs_table(jobs, metrics)
     variants = group_jobs(table)
     unit = variants[0].unit
-    results, *comparisons = summarise(table, jobs)
+    results, *comparisons = summarise(table, study)
     videos = read_videos(root, jobs, metrics[metrics.is_result], variants)
     labels = {job: variant.label for variant in variants for job in variant.jobs}
     metrics = metrics[metrics.job.isin(labels)]

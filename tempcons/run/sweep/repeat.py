@@ -31,7 +31,8 @@ from tempcons.networks.weights.registry import is_path
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.nested_settings import flattened, format_value
-from tempcons.run.sweep.names import NOT_IN_KEY, swept_settings
+from tempcons.run.record import NOT_IN_KEY
+from tempcons.run.sweep.names import swept_settings
 from tempcons.run.sweep.saved_code import check_search_path, check_targets
 
 CACHE = "output.cache"

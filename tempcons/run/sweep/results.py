@@ -1,9 +1,9 @@
 """Reads a sweep, or any single runs, into pandas tables: the jobs, and the metrics of the finished ones."""
 
 import json
-import re
 import shlex
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -11,17 +11,17 @@ import pandas as pd
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.settings.help import program
-from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.old_names import OUT_OF_DOMAIN_KINDS
-from tempcons.base.settings.saved_run import SWEEP_FILE, load_saved_run, read_saved_settings
+from tempcons.base.settings.quoting import CLIP
+from tempcons.base.settings.saved_run import SWEEP_FILE, read_saved_settings
 from tempcons.consistency.stage_names import COMPARISONS, MOVED, STAGES, compared_videos
 from tempcons.errors import InputError
 from tempcons.networks.training.logger_settings import CURVES_FILE
+from tempcons.run.record import used_settings
 from tempcons.run.sweep.clips import clip_columns
-from tempcons.run.sweep.folders import Folders, as_paths, find_runs, is_sweep, root_of, run_status
-from tempcons.run.sweep.job import METRICS, read_status
-from tempcons.run.sweep.names import started_jobs
-from tempcons.run.sweep.run_settings import affects_result, differing_settings, typed_values, used_settings, used_values
+from tempcons.run.sweep.folders import Folders, as_paths, is_sweep, root_of
+from tempcons.run.sweep.job import METRICS
+from tempcons.run.sweep.study import Study, read_study
 
 # e_warp_2: e_warp with a flow network not used in training.
 # distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
@@ -39,7 +39,13 @@ SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed"]
 
 
 def read_jobs(
-    folder: Folders, latest: bool = False, metrics: bool = False, experiment: str | None = None
+    folder: Folders,
+    latest: bool = False,
+    metrics: bool = False,
+    experiment: str | None = None,
+    *,
+    all_clips: bool = False,
+    numbers: bool = False,
 ) -> pd.DataFrame:
     """Return a sweep's jobs, indexed by folder name. Jobs that were never started have the index "".
 
@@ -48,77 +54,36 @@ def read_jobs(
         latest: return only the jobs of the latest command, if its sweeper plans them in advance.
         metrics: add the ``METRIC_COLUMNS`` of each job's result. They are NaN for an unfinished job.
         experiment: return only the jobs of this experiment, if there are any. Several experiments may share a folder.
+        all_clips: also return the jobs on clips that the sweep's latest command doesn't have.
+        numbers: convert each setting whose values are all numbers. Otherwise they are texts, such as "0.12".
 
     Returns:
         ``state`` ("done", "failed", "skipped" or "missing"), ``error``, and every setting that differs between jobs.
 
     Raises:
-        InputError: no jobs in ``folder``; with ``metrics``, also if no job is finished.
+        InputError: no jobs in ``folder``, or a damaged file; with ``metrics``, also if no job is finished.
 
     Example:
         >>> import tempcons
-        >>> jobs = tempcons.read_jobs("outputs/sweeps/NAME")  # doctest: +SKIP
-        >>> jobs[jobs.state == "failed"].error  # doctest: +SKIP
+        >>> jobs = tempcons.read_jobs("outputs/sweeps/NAME", metrics=True, numbers=True)  # doctest: +SKIP
+        >>> jobs[jobs.alpha < 0.1].e_warp  # doctest: +SKIP
     """
-    jobs = _sweep_jobs(root_of(folder), latest, experiment) if is_sweep(folder) else _single_runs(folder)
+    study = read_study(folder, latest, experiment, all_clips)
+    jobs = study.jobs.copy()
+    for name in jobs.columns.drop(["state", "error", CLIP], errors="ignore") if numbers else ():
+        with suppress(ValueError):  # one of the values is no number
+            jobs[name] = pd.to_numeric(jobs[name].mask(jobs[name] == "null"))
     if not metrics:
         return jobs
-    return jobs.join(metrics_of(jobs, root_of(folder)).query("is_result").set_index("job")[METRIC_COLUMNS])
-
-
-def _single_runs(folders: Folders) -> pd.DataFrame:
-    """Return :func:`read_jobs` for runs that no single sweep has made."""
-    root = root_of(folders)
-    statuses = {run: run_status(run) for run in find_runs(folders)}
-    jobs = pd.DataFrame(statuses.values(), index=list(statuses)).reindex(columns=["state", "error"]).astype(object)
-    jobs = jobs.fillna("").join(differing_settings(jobs.state == "done"))
-    return jobs.rename(index=lambda run: run.relative_to(root).as_posix()).rename_axis("job")
-
-
-def _sweep_jobs(folder: Path, latest: bool, experiment: str | None) -> pd.DataFrame:
-    """Return :func:`read_jobs` for the folder of one sweep."""
-    started = started_jobs(folder)
-    rows = []
-    planned = planned_jobs(folder)
-    for overrides in dict.fromkeys(planned if latest and planned else [*planned, *started]):
-        run = started.get(overrides)
-        status = read_status(run) if run else {"state": "missing"}
-        row = {"job": run.name if run else "", "state": status["state"], "error": status.get("error", "")}
-        rows.append(row | typed_values(overrides))
-    if not rows:
-        raise InputError("sweep", f"no jobs in {folder}", "give the folder that a sweep printed at its start")
-    own = [row for row in rows if experiment in re.findall(r"\w+", row.get("experiment", ""))]
-    jobs = pd.DataFrame(own or rows).set_index("job")
-    relevant = filter(affects_result, jobs.columns[2:])
-    swept = [name for name in relevant if jobs[name].nunique(dropna=False) > 1]
-    jobs = jobs[["state", "error", *swept]].copy()
-    for name, job in jobs[jobs.state == "done"].iterrows():
-        if omitted := list(job.index[job.isna()]):  # another command in the same folder has set these
-            used = used_values(folder / str(name))
-            jobs.loc[str(name), omitted] = [used.get(setting) for setting in omitted]
-    return jobs
-
-
-def read_command(folder: Path) -> Any:
-    """Return the ``hydra`` section of the config of a sweep's latest command; None if there is none."""
-    path = folder / SWEEP_FILE
-    return read_saved_settings(path).hydra if path.exists() else None
-
-
-def planned_jobs(folder: Path) -> list[tuple[str, ...]]:
-    """Return the jobs that the latest command asked for; empty if its sweeper chooses them adaptively."""
-    command = read_command(folder)
-    if command is None or not command.sweeper._target_.endswith(".BasicSweeper"):
-        return []
-    saved = load_saved_run(folder)
-    return expand_jobs(saved.overrides, saved.search_path)
+    return jobs.join(metrics_of(study).query("is_result").set_index("job")[METRIC_COLUMNS])
 
 
 def command_line(folder: Folders) -> str:
     """Return the command that runs the sweep, or for single runs the one that prints their table."""
     if not is_sweep(folder):
         return f"{program()} sweep table {shlex.join(map(str, as_paths(folder)))}"
-    command = read_command(root_of(folder))
+    saved = root_of(folder) / SWEEP_FILE
+    command = read_saved_settings(saved).hydra if saved.exists() else None
     arguments: Any = OmegaConf.to_container(command.overrides.task) if command else []  # as typed, unresolved
     # Hydra lists its own settings apart from the task's. Of these, only the user's folders decide what runs.
     sources = command.runtime.get("config_sources", []) if command else []
@@ -145,7 +110,7 @@ def describe_job(job: pd.Series) -> str:
     return " ".join(f"{name}={value}" for name, value in settings.items())
 
 
-def read_metrics(folder: Folders, experiment: str | None = None) -> pd.DataFrame:
+def read_metrics(folder: Folders, experiment: str | None = None, *, all_clips: bool = False) -> pd.DataFrame:
     """Return the metrics of every method in every finished job; see :func:`read_jobs` for the arguments.
 
     Returns:
@@ -160,16 +125,19 @@ def read_metrics(folder: Folders, experiment: str | None = None) -> pd.DataFrame
         >>> metrics = tempcons.read_metrics("outputs/sweeps/NAME")  # doctest: +SKIP
         >>> metrics[metrics.is_result].groupby("settings").e_warp.mean()  # doctest: +SKIP
     """
-    return metrics_of(read_jobs(folder, experiment=experiment), root_of(folder))
+    return metrics_of(read_study(folder, experiment=experiment, all_clips=all_clips))
 
 
-def metrics_of(jobs: pd.DataFrame, root: Path) -> pd.DataFrame:
-    """Return :func:`read_metrics`, given :func:`read_jobs` and the folder that its names are relative to."""
+def metrics_of(study: Study) -> pd.DataFrame:
+    """Return :func:`read_metrics` for the jobs of a study."""
+    jobs = study.jobs
     done = jobs[jobs.state == "done"]
     if all(jobs.state == "skipped"):
         raise InputError("sweep", "all jobs were skipped", "choose another edit, or register the missing weights")
     if done.empty:
         remedy = "run the same command again"
+        if study.left_out:
+            remedy += ", or see the clips of earlier commands with tempcons sweep table --all-clips"
         if any(jobs.state == "missing"):
             remedy += ". Photos and drafts have no metrics, so they count as unfinished"
         raise InputError("sweep", f"none of {len(jobs)} jobs is finished", remedy)
@@ -177,21 +145,18 @@ def metrics_of(jobs: pd.DataFrame, root: Path) -> pd.DataFrame:
     rows: list[dict[str, Any]] = []
     for name, job in done.iterrows():
         settings = describe_job(job.drop([*SETTINGS_WITH_COLUMNS, *of_clips], errors="ignore"))
-        rows += job_rows(root, str(name), settings)
+        rows += job_rows(study, str(name), settings)
     metrics = pd.DataFrame(rows)
-    # Runs in different working directories name the same clip by different paths.
     if of_clips:
         metrics["clip"] = metrics.job.map(done[of_clips[0]]).fillna(metrics["clip"])
-    elif not is_sweep(root) and "codes" not in done:
-        metrics["clip"] = metrics["clip"].iloc[0]
     metrics[METRIC_COLUMNS] = metrics[METRIC_COLUMNS].astype(float)  # unmeasured values are None, and become NaN
     direct = metrics[metrics.method == "direct"].set_index("job")
     return metrics.assign(**{name: metrics[key] / metrics.job.map(direct[key]) - 1 for name, key in CHANGES.items()})
 
 
-def job_rows(root: Path, job: str, settings: str) -> Iterator[dict[str, Any]]:
+def job_rows(study: Study, job: str, settings: str) -> Iterator[dict[str, Any]]:
     """Yield one row of :func:`read_metrics` for each method in a job's ``metrics.json``."""
-    run = root / job
+    run = study.root / job
     saved = run / "config" / "config.yaml"  # a result that was saved from Python may lack it
     config = read_saved_settings(saved) if saved.exists() else OmegaConf.create(used_settings(run))
     job_info = {
@@ -199,7 +164,7 @@ def job_rows(root: Path, job: str, settings: str) -> Iterator[dict[str, Any]]:
         "edit": OmegaConf.select(config, "edit.name", default="codes"),
         "domain": job_domain(run, config),
         "phase": config.phase,
-        "clip": str(OmegaConf.select(config, "clip.path", default="")),
+        "clip": study.clips.get(job) or str(OmegaConf.select(config, CLIP, default="")),
         "seed": config.seed,
         "settings": settings,
     }

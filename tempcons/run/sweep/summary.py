@@ -8,12 +8,14 @@ import pandas as pd
 
 from tempcons.errors import ConfigError, near_names
 from tempcons.run.metrics.table import decimals_for
-from tempcons.run.sweep.clips import clip_columns, describe_left_out
+from tempcons.run.sweep.clips import clip_columns, describe_differences, describe_earlier_clips, describe_left_out
 from tempcons.run.sweep.effects import describe_missing_effects
 from tempcons.run.sweep.results import PERCENTAGES
-from tempcons.run.sweep.tables import heading_of, measured_columns, to_markup
+from tempcons.run.sweep.study import VERSION, Study
+from tempcons.run.sweep.tables import Caveat, heading_of, measured_columns, to_markup
 from tempcons.run.sweep.variants import (
     COMPARED,
+    FRAMES,
     ONE_SEED,
     SIGNIFICANCE,
     Variant,
@@ -23,13 +25,18 @@ from tempcons.run.sweep.variants import (
     has_spread,
 )
 
+LOWER = "lower e_warp"  # the heading of the column that counts the pairs in which a row is better
 SPREAD = "Each value is the mean ± the standard deviation over the {unit}s."
 NO_MEANS = "Fewer than two clips have a result for every setting, so the clips aren't averaged."
 UNEQUAL_SEEDS = "The rows don't all have the same seeds, so compare them seed by seed, and not by their means."
-OF_GAINS = (
-    '"before motion" is how the phases change e_warp before the motion step, and "with motion" is the same with that '
-    'step on both sides. "change" compares the result with the direct edit, which lacks the step.'
-)
+OTHER_FRAMES = "Rows that differ in {names} were measured on other frames, so they can't be compared."
+OTHER_VERSIONS = f"Rows that differ in {VERSION} were made by other code, or equal settings gave another result."
+# What the columns of a table with a motion step mean, by their headings.
+OF_GAINS = {
+    "before motion": '"before motion" is how the phases change e_warp before the motion step.',
+    "with motion": '"with motion" is how the phases change e_warp with the motion step on both sides.',
+    "change": '"change" compares the result with the direct edit, which lacks the motion step.',
+}
 DIFFERENCES = (
     "Each value is the mean ± the standard deviation of the difference, over the {unit}s that both rows have. "
     f"A star means that a paired t-test gives p < {SIGNIFICANCE}. The other differences may be noise."
@@ -38,12 +45,18 @@ DIFFERENCES = (
 
 @dataclass(frozen=True, eq=False)
 class Section:
-    """A table of texts, with a title above it and a note below it. Both may be empty."""
+    """A table of texts, with a title above it and sentences below it. These may be empty."""
 
     title: str
     labels: pd.DataFrame  # the columns that name the rows. The index numbers the variants from 1.
     values: pd.DataFrame
-    note: str
+    warnings: tuple[str, ...] = ()  # what limits the figures
+    explanations: tuple[str, ...] = ()  # what the columns mean
+
+    @property
+    def note(self) -> str:
+        """All sentences below the table."""
+        return " ".join([*self.warnings, *self.explanations])
 
     @property
     def cells(self) -> pd.DataFrame:
@@ -51,90 +64,119 @@ class Section:
         return self.labels.join(self.values)
 
 
-def summarise(table: pd.DataFrame, jobs: pd.DataFrame | None = None, each_clip: bool = False) -> list[Section]:
+def summarise(
+    table: pd.DataFrame, study: Study | None = None, each_clip: bool = False, columns: Sequence[str] | None = None
+) -> list[Section]:
     """Summarise a :func:`~tempcons.run.sweep.tables.jobs_table`: first the results, then any comparisons.
 
     Args:
-        jobs: also the unfinished jobs, so that the note can name a clip that has no result at all.
+        study: what the table was made of, so that a warning can name the clips that it lacks.
         each_clip: give each clip its own rows, instead of averaging over the clips.
+        columns: keep only these columns of the values, by their headings or names.
+
+    Raises:
+        ConfigError: the table lacks one of the ``columns``.
     """
     variants = group_jobs(table, each_clip)
     unit = variants[0].unit
-    numbers = {variant: number for number, variant in enumerate(variants, 1)}
-    labels = pd.DataFrame([variant.settings for variant in variants], index=list(numbers.values()))
-    values = pd.DataFrame(index=labels.index)
-    if "seed" in table or unit == "clip":
-        values[f"{unit}s"] = [str(len(variant.metrics)) for variant in variants]
+    labels = pd.DataFrame([variant.settings for variant in variants], index=range(1, len(variants) + 1))
+    results = Section("", labels, format_results(variants, table).set_axis(labels.index))
+    results, *comparisons = with_columns([results, *compared_sections(variants, labels, table)], columns)
+    comparisons = [section for section in comparisons if not section.values.empty]
+
+    shown = [metric for metric in measured_columns(table) if heading_of(metric) in results.values]
+    explanations = [text for heading, text in OF_GAINS.items() if heading in results.values]
+    explanations = explanations if table.change_before_motion.notna().any() else []
+    if has_spread(variants) and shown:
+        explanations += ["The seeds of each clip are averaged first."] if unit == "clip" and "seed" in table else []
+        explanations.append(SPREAD.format(unit=unit))
+    if any(len(section.values.columns.drop(LOWER, errors="ignore")) for section in comparisons):
+        comparisons[-1] = replace(comparisons[-1], explanations=(DIFFERENCES.format(unit=unit),))
+
+    warnings = warnings_on_rows(table, variants)
+    if clip_columns(table) and not each_clip:
+        warnings += warnings_on_clips(table, table if study is None else study.jobs, variants, shown)
+    warnings += describe_earlier_clips(study.left_out if study else [])
+    warnings += [] if has_spread(variants) else [ONE_SEED]
+    first, *others = comparisons if results.values.empty else [results, *comparisons]
+    return [replace(first, warnings=tuple(warnings), explanations=(*explanations, *first.explanations)), *others]
+
+
+def format_results(variants: list[Variant], table: pd.DataFrame) -> pd.DataFrame:
+    """Format the metrics of each variant, with the number of its clips or seeds, or else with its jobs."""
+    values = {}
+    if "seed" in table or variants[0].unit == "clip":
+        values[f"{variants[0].unit}s"] = [str(len(variant.metrics)) for variant in variants]
     for metric in measured_columns(table):
         values[heading_of(metric)] = [format_spread(variant.metrics[metric], table[metric]) for variant in variants]
-    notes = notes_on(table)
-    if clip_columns(table) and not each_clip:
-        notes += notes_on_clips(table, table if jobs is None else jobs, variants)
     if not has_spread(variants):
         values["job"] = [" ".join(variant.jobs) for variant in variants]
-        return [Section("", labels, values, " ".join([*notes, ONE_SEED]))]
+    return pd.DataFrame(values)
 
-    notes.append(SPREAD.format(unit=unit))
-    if len({frozenset(variant.metrics.index) for variant in variants}) > 1:
-        notes.append(UNEQUAL_SEEDS)
-    sections = [Section("", labels, values, " ".join(notes))]
+
+def compared_sections(variants: list[Variant], labels: pd.DataFrame, table: pd.DataFrame) -> list[Section]:
+    """Return a section for each baseline, with the differences of the variants that are compared with it."""
     by_reference: dict[str, dict[int, dict[str, str]]] = {}
     for comparison in compare_variants(variants) if table.e_warp.notna().any() else []:
         rows = by_reference.setdefault(comparison.reference.label, {})
-        rows[numbers[comparison.variant]] = format_comparison(comparison, table)
-    for number, (reference, rows) in enumerate(by_reference.items(), 1):
-        title = f"Differences from {reference}, {unit} by {unit}"
-        note = DIFFERENCES.format(unit=unit) if number == len(by_reference) else ""
-        sections.append(Section(title, labels.loc[list(rows)], pd.DataFrame.from_dict(rows, orient="index"), note))
+        rows[variants.index(comparison.variant) + 1] = format_comparison(comparison, table)
+    unit = variants[0].unit
+    sections = []
+    for reference, rows in by_reference.items():
+        values = pd.DataFrame.from_dict(rows, orient="index")
+        sections.append(Section(f"Differences from {reference}, {unit} by {unit}", labels.loc[list(rows)], values))
     return sections
 
 
-def notes_on(table: pd.DataFrame) -> list[str]:
-    """Return what a reader must know about the table's settings and columns."""
-    notes = describe_missing_effects(table)
+def warnings_on_rows(table: pd.DataFrame, variants: list[Variant]) -> list[str]:
+    """Return what a reader must know before comparing the rows."""
+    warnings = describe_missing_effects(table)
     if poor := int(table.reconstruction_is_poor.sum()):
-        notes.append(f"The reconstruction is poor in {poor} of {len(table)} jobs, which may show another person.")
-    if table.change_before_motion.notna().any():
-        notes.append(OF_GAINS)
-    return notes
+        warnings.append(f"The reconstruction is poor in {poor} of {len(table)} jobs, which may show another person.")
+    if names := [name for name in FRAMES if len({variant.settings.get(name) for variant in variants}) > 1]:
+        warnings.append(OTHER_FRAMES.format(names=" or ".join(names)))
+    if VERSION in table:
+        warnings.append(OTHER_VERSIONS)
+    if has_spread(variants) and len({frozenset(variant.metrics.index) for variant in variants}) > 1:
+        warnings.append(UNEQUAL_SEEDS)
+    return warnings
 
 
-def notes_on_clips(table: pd.DataFrame, jobs: pd.DataFrame, variants: list[Variant]) -> list[str]:
-    """Say which clips and seeds the rows cover."""
-    clip = clip_columns(table)[0]
+def warnings_on_clips(table: pd.DataFrame, jobs: pd.DataFrame, variants: list[Variant], shown: list[str]) -> list[str]:
+    """Say which clips and seeds the rows cover, and which settings differ between their clips."""
+    clip, *of_one_clip = clip_columns(table)
     planned = jobs[clip].dropna()
     if variants[0].unit != "clip":
         return [NO_MEANS, *describe_left_out(planned, set(table[clip]))]
     clips = variants[0].metrics.index
-    notes = describe_left_out(planned, clips)
-    for metric in measured_columns(table):
+    covered = table[table[clip].isin(clips)]
+    warnings = describe_left_out(planned, clips) + describe_differences(covered, clip, of_one_clip)
+    for metric in shown:
         count = max(variant.metrics[metric].count() for variant in variants)
         if count < len(clips):
-            notes.append(f"{heading_of(metric)} could be measured on only {count} of the {len(clips)} clips.")
-    if "seed" in table:
-        notes.append("The seeds of each clip are averaged first.")
-        covered = table[table[clip].isin(clips)]
-        if len(covered) < len(variants) * len(clips) * covered.seed.nunique():
-            notes.append("Some of those means lack a seed.")
-    return notes
+            warnings.append(f"{heading_of(metric)} could be measured on only {count} of the {len(clips)} clips.")
+    if "seed" in table and len(covered) < len(variants) * len(clips) * covered.seed.nunique():
+        warnings.append("Some of the clips' means lack a seed, so compare the rows by their differences.")
+    return warnings
 
 
-def with_columns(sections: list[Section], names: Sequence[str]) -> list[Section]:
+def with_columns(sections: list[Section], names: Sequence[str] | None) -> list[Section]:
     """Keep only these columns of the values, by their headings or names; ConfigError for one that the table lacks."""
+    if names is None:
+        return sections
     headings = list(dict.fromkeys(map(heading_of, names)))
     known = [heading for section in sections for heading in section.values]
     for heading in headings:
         if heading not in known:
             raise ConfigError("sweep", f"the table has no column {heading!r}", near_names(heading, known))
-    narrowed = [replace(section, values=section.values.filter(headings)) for section in sections]
-    return [section for section in narrowed if not section.values.empty]
+    return [replace(section, values=section.values.filter(headings)) for section in sections]
 
 
 def format_comparison(comparison: VariantPair, table: pd.DataFrame) -> dict[str, str]:
     """Format the differences of the main metrics, and count the pairs in which the variant has the lower E_warp."""
     is_lower = comparison.differences("e_warp") < 0
     count = f"{is_lower.sum()} of {len(is_lower)}" if len(is_lower) else f"no common {comparison.variant.unit}"
-    cells = {f"lower {heading_of('e_warp')}": count}
+    cells = {LOWER: count}
     for metric in measured_columns(table[list(COMPARED)]):
         star = " *" if comparison.is_significant(metric) else ""
         cells[heading_of(metric)] = format_spread(comparison.differences(metric), table[metric], sign="+") + star
@@ -169,7 +211,9 @@ def format_spread(values: pd.Series, column: pd.Series, sign: str = "") -> str:
 
 def summary_text(sections: list[Section], kind: str, command: str) -> str:
     """Format a summary as Markdown ("md") or LaTeX ("tex"), below its command."""
-    parts = [part for section in sections for part in (section.title, section.cells, section.note)]
+    parts: list[str | pd.DataFrame] = []
+    for section in sections:
+        parts += [section.title, section.cells, Caveat(" ".join(section.warnings)), " ".join(section.explanations)]
     return to_markup([part for part in parts if len(part)], kind, command)
 
 

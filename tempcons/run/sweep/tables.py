@@ -28,6 +28,13 @@ SHOWN += ["motion", "drift", "code_distance", "followed", "blinks", "e_long", "e
 HEADINGS = {"e_warp_lai2018": "E_lai", "change_lai2018": "E_lai change", "coarse_detail": "coarse detail"}
 HEADINGS |= {"change_before_motion": "before motion", "change_with_motion": "with motion"}
 HEADINGS |= {"reconstruction_psnr": "reconstruction PSNR", "reconstruction_lpips": "reconstruction LPIPS"}
+LATEX_COMMANDS = {"\\": "backslash", "~": "asciitilde", "^": "asciicircum", "<": "less", ">": "greater", "|": "bar"}
+LATEX_ESCAPES = {ord(sign): rf"\text{name}{{}}" for sign, name in LATEX_COMMANDS.items()}
+LATEX_ESCAPES |= {ord(sign): f"\\{sign}" for sign in "&%$#_{}"}
+
+
+class Caveat(str):
+    """A sentence that limits the figures of a table. It is printed in LaTeX too."""
 
 
 def jobs_table(jobs: pd.DataFrame, metrics: pd.DataFrame) -> pd.DataFrame:
@@ -119,22 +126,19 @@ def to_csv(table: pd.DataFrame) -> str:
 
 
 def to_text(table: pd.DataFrame, kind: str, command: str, notes: Sequence[str] = ()) -> str:
-    """Format a table as Markdown ("md") or LaTeX booktabs ("tex"), between its command and its notes."""
+    """Format a table as Markdown ("md") or LaTeX booktabs ("tex"), between its command and its warnings."""
     hidden = [name for name in table if name in METRIC_COLUMNS or table[name].isna().all()]
     start = table.columns.get_loc(METRIC_COLUMNS[0])
     before = table.columns[:start].difference(hidden, sort=False)
     after = table.columns[start:].difference(hidden, sort=False)
     cells = format_cells(table[[*before, *measured_columns(table), *after]])
-    return to_markup([cells.rename(columns=heading_of), *notes], kind, command)
+    return to_markup([cells.rename(columns=heading_of), *map(Caveat, notes)], kind, command)
 
 
 def to_markup(parts: Sequence[str | pd.DataFrame], kind: str, command: str) -> str:
-    """Join sentences and tables of texts as Markdown, below their command. In LaTeX, the sentences are comments."""
+    """Join sentences and tables of texts as Markdown or LaTeX, below their command."""
     if kind == "tex":
-        return "".join(
-            f"% {' '.join(part.splitlines())}\n" if isinstance(part, str) else part.to_latex(index=False, escape=True)
-            for part in (command, *parts)
-        )
+        return "".join(map(_to_latex, (command, *parts)))
     paragraphs = [
         _escape_markdown(part)
         if isinstance(part, str)
@@ -143,6 +147,21 @@ def to_markup(parts: Sequence[str | pd.DataFrame], kind: str, command: str) -> s
     ]
     fence = "`" * (1 + max(map(len, re.findall("`+", command)), default=0))
     return "\n\n".join([fence + command + fence, *paragraphs]) + "\n"
+
+
+def _to_latex(part: str | pd.DataFrame) -> str:
+    """Format a table or a :class:`Caveat`. Other sentences become comments, from which to write a caption."""
+    if isinstance(part, Caveat):
+        return rf"\par{{\footnotesize {_escape_latex(part)}\par}}" + "\n"
+    if isinstance(part, str):
+        return f"% {' '.join(part.splitlines())}\n"
+    return part.map(_escape_latex).rename(columns=_escape_latex).to_latex(index=False)
+
+
+def _escape_latex(text: str) -> str:
+    """Escape the special characters, and those that TeX would join, or read as an argument of the last row's end."""
+    escaped = " ".join(text.splitlines()).translate(LATEX_ESCAPES)
+    return re.sub(r"^[\[*]|-(?=-)", r"{\g<0>}", escaped)
 
 
 def _escape_markdown(text: str) -> str:

@@ -14,6 +14,8 @@ from tempcons.run.sweep.clips import clip_columns, common_clips
 from tempcons.run.sweep.results import METRIC_COLUMNS
 
 INPUTS = ("edit", "edit.stack", "edit.target", "edit.file", "clip", "clip.path", "codes")  # they choose the video
+# These choose the frames or the face. Figures of other frames say nothing about the other settings.
+FRAMES = ("clip.start", "clip.end", "clip.num_frames", "clip.stride", "align.face", "align.face_box")
 COMPARED = ("e_warp", "e_warp_lai2018", "lpips", "coarse_detail")
 SIGNIFICANCE = 0.05
 ONE_SEED = "With one seed, small differences may be noise. To measure it, add seed=0,1,2 to the grid."
@@ -27,6 +29,7 @@ class Variant:
     jobs: list[str]  # the names of their folders
     metrics: pd.DataFrame  # one row for each clip or seed, indexed by it
     unit: str = "seed"  # what those rows are: "seed" or "clip"
+    by_seed: pd.DataFrame | None = None  # if they are clips: one row for each clip and seed, indexed by both
 
     @property
     def label(self) -> str:
@@ -42,8 +45,15 @@ class VariantPair:
     reference: Variant
 
     def differences(self, metric: str) -> pd.Series:
-        """Return the variant's metric minus the reference's, for each clip or seed that both have."""
-        return (self.variant.metrics[metric] - self.reference.metrics[metric]).dropna()
+        """Return the variant's metric minus the reference's, for each clip or seed that both have.
+
+        A clip's difference is the mean over the seeds that both have for it.
+        """
+        of_means = (self.variant.metrics[metric] - self.reference.metrics[metric]).dropna()
+        if self.variant.by_seed is None or self.reference.by_seed is None:
+            return of_means
+        of_seeds = self.variant.by_seed[metric] - self.reference.by_seed[metric]
+        return of_seeds.groupby(level=0).mean()[of_means.index].dropna()
 
     def is_significant(self, metric: str) -> bool:
         """Return whether a two-sided paired t-test finds a difference. That takes at least two pairs."""
@@ -81,7 +91,8 @@ def _variants(table: pd.DataFrame, names: list[str], unit_column: str, unit: str
     for values, jobs in table.groupby(names, sort=False) if names else [((), table)]:
         distinct = jobs.drop_duplicates([unit_column, "seed", *METRIC_COLUMNS])  # a repeated run counts once
         metrics = distinct.groupby(unit_column)[METRIC_COLUMNS].mean()
-        variants.append(Variant(dict(zip(names, values, strict=True)), list(jobs.job), metrics, unit))
+        by_seed = distinct.groupby([unit_column, "seed"])[METRIC_COLUMNS].mean() if unit == "clip" else None
+        variants.append(Variant(dict(zip(names, values, strict=True)), list(jobs.job), metrics, unit, by_seed))
     return variants
 
 
@@ -98,15 +109,21 @@ def has_spread(variants: list[Variant]) -> bool:
 
 
 def compare_variants(variants: list[Variant]) -> list[VariantPair]:
-    """Compare each variant with the first one that has the most seeds, among those of the same edit and clip.
+    """Compare each variant with the first one that has several clips or seeds, among those of the same edit and clip.
 
-    If only edits are swept, they are compared with each other. With one clip and one seed, nothing is compared.
+    If only edits are swept, they are compared with each other. Variants on other frames are never compared.
     """
+    comparisons = []
+    for on_same_frames in _grouped(variants, FRAMES):
+        groups = _grouped(on_same_frames, INPUTS)
+        for group in filter(has_spread, groups if len(groups) < len(on_same_frames) else [on_same_frames]):
+            reference = next(variant for variant in group if has_spread([variant]))
+            comparisons += [VariantPair(variant, reference) for variant in group if variant is not reference]
+    return comparisons
+
+
+def _grouped(variants: list[Variant], names: tuple[str, ...]) -> list[list[Variant]]:
     groups: dict[tuple[str | None, ...], list[Variant]] = {}
     for variant in variants:
-        groups.setdefault(tuple(map(variant.settings.get, INPUTS)), []).append(variant)
-    comparisons = []
-    for group in filter(has_spread, groups.values() if len(groups) < len(variants) else [variants]):
-        reference = max(group, key=lambda variant: len(variant.metrics))
-        comparisons += [VariantPair(variant, reference) for variant in group if variant is not reference]
-    return comparisons
+        groups.setdefault(tuple(map(variant.settings.get, names)), []).append(variant)
+    return list(groups.values())

@@ -14,7 +14,7 @@ from tiny import ROOT
 from tempcons.base.cache import write_json
 from tempcons.commands.sweep import main
 from tempcons.run.sweep import page
-from tempcons.run.sweep.results import read_jobs
+from tempcons.run.sweep.study import read_study
 from tempcons.run.sweep.summary import NO_MEANS, summarise
 
 pytestmark = pytest.mark.slow
@@ -45,7 +45,7 @@ def test_seeds_are_not_independent_clips(tmp_path):
 
 def test_all_rows_cover_the_same_clips(tmp_path, capsys):
     table = study(tmp_path, [[2], [4], [90], [None]], [[1], [3.01], [None], [None]])
-    results, differences = summarise(table, read_jobs(tmp_path))
+    results, differences = summarise(table, read_study(tmp_path))
     assert results.cells.e_warp[1] == "(3.00 ± 1.41)e-4"
     assert differences.cells.e_warp[2].endswith("*")
     assert "failed or is missing: c/talk.mp4; d/talk.mp4." in results.note
@@ -81,7 +81,7 @@ def test_the_page_plots_the_means_and_keeps_each_clip(tmp_path, monkeypatch):
     monkeypatch.setattr(page, "plot_url", lambda rows, _, draw=page.draw_pareto: figures.append(draw(rows)))
     html = page.write_sweep_page(str(tmp_path)).read_text(encoding="utf-8")
     assert [text.xy[1] for text in figures[0].axes[0].texts] == pytest.approx([3e-4, 2e-4])
-    for text in ("clip by clip", "90.00e-4", "Some of those means lack a seed", 'href="job20/report.html"'):
+    for text in ("clip by clip", "90.00e-4", "means lack a seed", 'href="job20/report.html"'):
         assert text in html
 
 
@@ -102,3 +102,9 @@ def test_a_stored_sweep_of_two_clips_keeps_its_figures(tmp_path, capsys):
 
     assert errors("--each-clip") == ["4.78e-4", "0.68e-4", "1.38e-4", "0.37e-4"]
     assert errors() == ["(3.08 ± 2.40)e-4", "(0.53 ± 0.22)e-4", "(-2.55 ± 2.18)e-4"]
+
+
+def test_each_clip_is_compared_on_the_seeds_that_both_rows_have(tmp_path):
+    results, differences = summarise(study(tmp_path, [[1, 5], [2, 6.1], [3, 7.2]], [[1, None], [2, None], [3, None]]))
+    assert "lack a seed" in results.note
+    assert differences.cells.loc[2, ["lower e_warp", "e_warp"]].tolist() == ["0 of 3", "(+0.00 ± 0.00)e-4"]

@@ -119,8 +119,8 @@ def test_one_more_job_has_a_short_name_and_the_others_show_their_values(sweep, t
     assert train([*sweep, "lambda_r=200", "budget=quick"], capsys, tmp_path).code == 0
     folder = tmp_path / "outputs" / "sweeps" / "s"
     jobs = read_jobs(folder)
-    assert jobs[["lambda_r", "budget"]].to_numpy().tolist() == [["200", "quick"], ["20", "auto"]]
-    assert read_run(folder / jobs.index[0]).info.display_name == "lambda_r=200,budget=quick"
+    assert jobs[["lambda_r", "budget"]].to_numpy().tolist() == [["20", "standard"], ["200", "quick"]]
+    assert read_run(folder / jobs.index[1]).info.display_name == "lambda_r=200,budget=quick"
 
 
 def test_a_sweep_that_skips_every_job_does_not_advise_to_repeat_it(sweep, tmp_path, capsys, monkeypatch):

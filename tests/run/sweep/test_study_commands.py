@@ -36,7 +36,7 @@ def ran(tmp_path, monkeypatch):
         "plain": {"clip": {"path": CLIPS}},
     }
     write(tmp_path, {f"own/experiment/{name}.yaml": yaml.safe_dump(values) for name, values in experiments.items()})
-    write(tmp_path, dict.fromkeys(CLIPS, "video") | {"clips.txt": "\n".join([*CLIPS, f"./{CLIPS[0]}"])})
+    write(tmp_path, {clip: clip for clip in CLIPS} | {"clips.txt": "\n".join([*CLIPS, f"./{CLIPS[0]}"])})
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("tempcons.run.pipeline.run_pipeline", pipeline)
     return configs

@@ -112,7 +112,7 @@ def test_jobs_without_a_warping_error_keep_their_other_metrics(tmp_path):
 def test_jobs_that_never_started_keep_the_order_of_the_grid(tmp_path, monkeypatch):
     sweep_of(tmp_path, {"alpha=1": [4], "alpha=3": [5]})
     planned = [(f"alpha={alpha}", f"seed={seed}") for alpha in (3, 1) for seed in (0, 1)]
-    monkeypatch.setattr("tempcons.run.sweep.results.planned_jobs", lambda folder: planned)
+    monkeypatch.setattr("tempcons.run.sweep.study.planned_jobs", lambda folder: planned)
     assert list(read_jobs(tmp_path, metrics=True).e_warp.fillna(0)) == pytest.approx([5e-4, 0, 4e-4, 0])
     [results] = summarise(jobs_table(read_jobs(tmp_path), read_metrics(tmp_path)))
     assert list(results.cells.alpha) == ["3", "1"]
@@ -212,3 +212,30 @@ def test_a_swept_setting_that_changed_nothing_is_named(tmp_path, errors, notes):
     table = sweep_of(tmp_path, errors)
     assert describe_missing_effects(table) == notes
     assert summarise(table)[0].note.startswith(" ".join(notes))
+
+
+def test_a_value_with_more_seeds_does_not_become_the_baseline(tmp_path):
+    _, differences = summarise(sweep_of(tmp_path, {"alpha=1": [4, 5], "alpha=2": [4, 6, 7]}))
+    assert "alpha=1" in differences.title
+
+
+def test_latex_reads_no_label_as_a_command(tmp_path):
+    table = sweep_of(tmp_path, {"edit.stack=[smile,older]": [4], "edit.stack=*<a|b>--c~": [5]})
+    lines = summary_text(summarise(table, columns=["e_warp"]), "tex", "").splitlines()
+    assert r"{[}smile,older] & 4.00e-4 \\" in lines
+    assert r"{*}\textless{}a\textbar{}b\textgreater{}{-}-c\textasciitilde{} & 5.00e-4 \\" in lines
+
+
+def test_notes_explain_only_the_shown_columns_and_latex_prints_the_warnings(tmp_path):
+    table = sweep_of(tmp_path, {"alpha=1": [4, 5, 6], "alpha=2": [4, 6]}).assign(change_before_motion=-0.5)
+
+    def text(*columns):
+        return summary_text(summarise(table, columns=columns), "tex", "")
+
+    assert '% "before motion" is' in text("change_before_motion")
+    assert "motion" not in text("e_warp")
+    assert "A star means" in text("e_warp")
+    assert "star" not in text("sharpness")
+    assert "±" not in text("seeds")
+    for column in ("e_warp", "lower e_warp"):
+        assert rf"\par{{\footnotesize {UNEQUAL_SEEDS}\par}}" in text(column).splitlines()

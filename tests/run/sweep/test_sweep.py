@@ -88,6 +88,7 @@ def test_finished_job_runs_again_after_a_code_change(tmp_path: Path, monkeypatch
     for code, calls in (("old", 1), ("old", 1), ("new", 2)):
         monkeypatch.setattr(job, "code_key", lambda config, folders, code=code: code)
         write_json(tmp_path / job.METRICS, {"direct": {}})
+        write_json(tmp_path / job.RECORD, {})
         assert job.run_once(config, tmp_path) == {"e_warp": 1.0}
         assert run.call_count == calls
 

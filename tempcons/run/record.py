@@ -1,0 +1,171 @@
+"""``record.json``: what a finished run was. Tables tell runs apart by it, and not by paths or the times of files.
+
+Its entries are:
+
+- ``finished``: the time, in UTC.
+- ``overrides``: the settings of the command.
+- ``settings``: each setting's value and each group's option, by its dotted name.
+- ``contents``: for each setting that names files, a digest of their contents.
+- ``code``: a digest of tempcons with its libraries, and one of each class or file of the user's.
+- ``sources``: what each config file has set. It shows a file that was edited between two runs.
+"""
+
+import json
+import os
+import re
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from tempcons.base.cache import hash_file_once, hash_named_files, make_key, write_json
+from tempcons.base.cache.code_hash import hash_target
+from tempcons.base.cache.installation import installation_key
+from tempcons.base.settings.argument import is_within
+from tempcons.base.settings.catalogue import Catalogue
+from tempcons.base.settings.components import components_in
+from tempcons.base.settings.folders import PACKAGE, make_importable
+from tempcons.base.settings.origin import Origin
+from tempcons.base.settings.quoting import CLIP, FILES, WEIGHTS
+from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE, effect_table
+from tempcons.editing.sentences.paths import is_path, split_path
+from tempcons.errors import InputError
+from tempcons.networks.training.settings import has_usable_gpu
+from tempcons.run.nested_settings import flattened
+
+RECORD = "record.json"
+FORMAT = 1
+# Groups of settings that don't affect results.
+NOT_IN_KEY = ("hydra", "logger", "output", "sweep")
+# Groups whose components may write to the files that they name. A job's key must stay the same while the job runs.
+WRITERS = ("callbacks", "trainer")
+# The settings that name a folder of images, whose stages hash each image.
+FOLDERS = re.compile(r"clip\.path|edit\.(.+\.)?examples|baselines\.[^.]+(\.path)?")
+# The settings that list edits by their names or files.
+STACKS = ("edit.stack", "people")
+
+
+@contextmanager
+def recorded(folder: Path, settings: Mapping[str, Any], origin: Origin) -> Iterator[None]:
+    """Write the record of the run inside this context, if it finishes. Its files and its code are hashed before it.
+
+    Args:
+        settings: the run's resolved settings, nested. Those in its manifest take precedence.
+    """
+    if settings.get("dry_run"):
+        yield
+        return
+    given = _relevant(flattened(settings))
+    contents = input_contents(settings)
+    code = code_digests(settings, Catalogue(origin.folders), with_edits=any(map(given.get, STACKS)))
+    sources = {name: _relevant(flattened(values) | groups) for name, (values, groups) in origin.files.items()}
+    typed = _relevant(origin.typed_values)
+    yield
+    unresolved = {name: value for values in (*sources.values(), typed) for name, value in values.items()}
+    values = unresolved | given | _relevant(flattened(used_settings(folder)))
+    values |= {name: value for name, value in typed.items() if "${" not in str(value)}
+    values |= _automatic_choices(values)
+    sources["environment"] = {name: values[name] for name, value in unresolved.items() if "${oc.env" in str(value)}
+    record = {"format": FORMAT, "finished": now(), "overrides": origin.overrides, "settings": values}
+    write_json(folder / RECORD, record | {"contents": contents, "code": code, "sources": sources})
+
+
+def now() -> str:
+    """Return the time as a text that sorts in the order of time."""
+    return datetime.now(UTC).isoformat(timespec="microseconds")
+
+
+def affects_result(name: str) -> bool:
+    """Return whether a setting or a group can change a run's result."""
+    return re.split("[./]", name)[0] not in NOT_IN_KEY
+
+
+def _relevant(values: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in values.items() if affects_result(name)}
+
+
+def _automatic_choices(values: Mapping[str, Any]) -> dict[str, Any]:
+    """Return what the run has chosen where the settings left that open. Typing the same choice is no difference."""
+    choices = {group: values.get(f"{group}.name") for group in ("budget", "domain") if values.get(group) == "auto"}
+    device = "gpu" if values.get("trainer.accelerator") != "cpu" and has_usable_gpu() else "cpu"
+    choices["trainer.accelerator"] = device
+    if values.get("trainer") == "default":
+        choices |= {"trainer": device, "trainer.name": device}
+    return choices
+
+
+def used_settings(run: Path) -> dict[str, Any]:
+    """Return the settings in a run's manifest, which include what the run has chosen; InputError if it is damaged."""
+    return read_json(run / "manifest.json", {}).get("settings", {})
+
+
+def read_json(path: Path, default: Any) -> Any:
+    """Read a JSON file of a run or a sweep, or return the default if there is none; InputError if it is damaged."""
+    try:
+        return json.loads(path.read_bytes()) if path.exists() else default
+    except ValueError as error:
+        raise InputError("sweep", f"{path} is damaged", "copy it again, or delete it and repeat its run") from error
+
+
+def input_contents(settings: Mapping[str, Any]) -> dict[str, str]:
+    """Return a digest of the files that each setting names, by its dotted name, given nested and resolved settings.
+
+    The digest of a single file or folder doesn't depend on its name.
+    """
+    readers = {name: value for name, value in settings.items() if name not in (*WRITERS, *NOT_IN_KEY)}
+    # Other settings aren't searched, because a word such as "out" or "error" may also be the name of a log file.
+    searched = [*FILES, *WEIGHTS, *STACKS, "edit", "baselines"]
+    searched += [component.where for component in components_in(readers)]
+    contents = {}
+    for name, value in flattened(readers).items():
+        if is_within(name, *searched) and (hashes := _hash_inputs(name, value)):
+            contents[name] = make_key("contents", {"hashes": hashes, "list": value if isinstance(value, list) else ""})
+    return contents
+
+
+def clip_content(path: str) -> str | None:
+    """Return a clip's digest as in :func:`input_contents`; None if there is no such file."""
+    return input_contents({"clip": {"path": path}}).get(CLIP)
+
+
+def _hash_inputs(name: str, value: Any) -> Any:
+    """Return the SHA-256 of each file that a setting names. Those in a folder have their names too."""
+    if name in STACKS:
+        items = map(str, value if isinstance(value, list) else [value])
+        parts = (part for item in items for part in (item, *re.split("[+@]", item)))
+        return hash_named_files([split_path(part)[0] for part in parts if is_path(part)])
+    if isinstance(value, str) and FOLDERS.fullmatch(name):
+        folder = os.path.expanduser(value)
+        if os.path.isdir(folder) and os.access(folder, os.R_OK):  # its reader reports a folder that can't be read
+            return {file.name: hash_named_files(file) for file in Path(folder).iterdir() if file.is_file()}
+    return hash_named_files(value)
+
+
+def code_digests(settings: Mapping[str, Any], catalogue: Catalogue, with_edits: bool = True) -> dict[str, str]:
+    """Return digests of what results depend on besides settings and inputs: our code and the user's, by name.
+
+    Args:
+        with_edits: include the files of all edits, because a stack only names them.
+    """
+    digests = {"tempcons": _package_digest()}
+    masks = [pigment.mask for effect in effect_table().effects.values() for pigment in effect.pigments]
+    digests["effects"] = make_key("effects", {"files": hash_named_files([os.environ.get(OWN_FILE_VARIABLE), masks])})
+    edits = catalogue.listing("edit") if with_edits else {}
+    bundled = Catalogue().names("edit")
+    for name, values in edits.items():
+        named = [] if name in bundled else hash_named_files(values)
+        digests[f"edit={name}"] = make_key("edit", {"values": values, "files": named})
+    components = components_in([dict(settings), edits])
+    targets = {component.target for component in components if not component.target.startswith("tempcons.")}
+    make_importable(targets, catalogue.folders)
+    return digests | {target: hash_target(target) for target in targets}
+
+
+@cache
+def _package_digest() -> str:
+    """Hash our files and libraries once. A process keeps running the code that it has loaded when a file is edited."""
+    files = [path for pattern in ("*.py", "*.yaml", "*.png", "*.safetensors") for path in PACKAGE.rglob(pattern)]
+    hashes = {path.relative_to(PACKAGE).as_posix(): hash_file_once(path) for path in files}
+    return make_key("code", {"files": hashes, "installation": installation_key()})

@@ -1,0 +1,131 @@
+"""Reads what a run was from its folder: from its record, or for an earlier release from its saved command."""
+
+import json
+import os
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from tempcons.base.settings.origin import COMMAND_LINE
+from tempcons.base.settings.quoting import CLIP, FILES
+from tempcons.base.settings.saved_run import SavedRun, load_saved_run
+from tempcons.errors import InputError, TempconsError
+from tempcons.run.nested_settings import flattened, format_value
+from tempcons.run.record import FORMAT, RECORD, affects_result, read_json, used_settings
+from tempcons.run.sweep.folders import is_job, run_status
+from tempcons.run.sweep.history import Row, read_launches, row_of, typed_values
+from tempcons.video.clip import DEMO
+
+Texts = dict[str, str]
+
+
+@dataclass(frozen=True, eq=False)
+class Record:
+    """A single run, or a job of a sweep. One that isn't finished has only the values that its command names."""
+
+    folder: Path | None  # None for a job that was never started
+    typed: Texts  # the overrides that last asked for it
+    values: Texts  # by setting. Runs differ if these do, so a file has the digest of its content.
+    state: str = "missing"
+    error: str = ""
+    is_job: bool = True
+    time: str = ""  # when it was last asked for, or a single run finished; empty for an earlier release
+    rows: tuple[Row, ...] = ()  # all ways in which it was asked for
+    paths: Texts = field(default_factory=dict)  # the names of the files whose digests are among the values
+    sources: dict[str, Texts] = field(default_factory=dict)  # the values that each file or the command line gave
+    code: Texts = field(default_factory=dict)  # the digest of each part of the code; empty without a record
+
+    @classmethod
+    def requested(cls, typed: Texts, **fields: Any) -> "Record":
+        """Describe a run of which only the overrides are known."""
+        return cls(**{"folder": None, "typed": typed, "values": typed, "sources": {COMMAND_LINE: typed}} | fields)
+
+    def text(self, name: str) -> str | None:
+        """Return a setting as it was typed, or else the path that it names; None if it has only a value."""
+        is_spelt_out = name in self.typed and "${" not in self.typed[name]
+        return self.typed[name] if is_spelt_out else self.paths.get(name)
+
+
+def read_record(run: Path, start: Path | None = None) -> Record:
+    """Read the folder of a run or a job.
+
+    Args:
+        start: for a single run of an earlier release, the folder that the paths of its files become relative to.
+
+    Raises:
+        InputError: one of its files is damaged, or comes from a later release.
+    """
+    status = run_status(run)
+    launches = read_launches(run)
+    stored = read_json(run / RECORD, None) if status["state"] == "done" else None
+    if stored and stored["format"] > FORMAT:
+        raise InputError("sweep", f"{run / RECORD} has format {stored['format']}", "upgrade tempcons")
+    if launches:
+        time, overrides = launches[-1]
+    elif stored:
+        time, overrides = stored["finished"], stored["overrides"]
+    else:
+        time, overrides = "", load_if_saved(run).overrides
+    rows = tuple(row_of(overrides) for _, overrides in launches)
+    known = {"state": status["state"], "error": status.get("error", ""), "time": time, "rows": rows}
+    record = Record.requested(typed_values(overrides), folder=run, is_job=is_job(run), **known)
+    if stored:
+        record = _with_record(record, stored)
+    elif record.state == "done":
+        record = _with_manifest(record, run, start)
+    if record.values.get("codes", "null") != "null":  # such a run ignores the options that Hydra has chosen for these
+        return replace(record, values=record.values | dict.fromkeys(("edit", "inversion"), "null"))
+    return record
+
+
+def _with_record(record: Record, stored: Mapping[str, Any]) -> Record:
+    settings = _as_texts(stored["settings"])
+    contents = stored["contents"]
+    paths = {name: settings[name] for name in contents}
+    values = settings | contents
+    # The clip, the device and a file's content can change although no setting does.
+    sources = {"machine": {name: values[name] for name in (CLIP, "trainer") if name in values}}
+    sources |= record.sources
+    sources |= {source: _as_texts(given) for source, given in stored["sources"].items()}
+    sources |= {f"{name}={path}": {name: contents[name]} for name, path in paths.items()}
+    return replace(record, values=values, paths=paths, sources=sources, code=stored["code"])
+
+
+def _with_manifest(record: Record, run: Path, start: Path | None) -> Record:
+    """Describe a finished run without a record. A job of a sweep has the values that were typed."""
+    saved = load_if_saved(run)
+    used = _as_texts(flattened(used_settings(run)))
+    # Without Hydra's record of the chosen options, the manifest still names those of most groups.
+    values = {name.removesuffix(".name"): value for name, value in used.items() if re.fullmatch(r"\w+\.name", name)}
+    if "used.inversion" in used:
+        values["inversion"] = used["used.inversion"]
+    values |= _as_texts(saved.runtime.get("choices", {}))
+    if start is None:
+        return replace(record, values=used | values | record.typed)
+    values |= record.typed | used
+    directory = Path(saved.runtime.get("cwd", start))
+    for name in values.keys() & FILES:
+        path = Path(os.path.abspath(directory / os.path.expanduser(values[name])))
+        is_file = values[name] != DEMO if name == CLIP else os.path.exists(path)
+        if is_file:
+            values[name] = str(path.relative_to(start) if path.is_relative_to(start) else path)
+    named = {name: values[name] for name in (CLIP, *record.typed, "edit", "inversion", "recipe") if name in values}
+    return replace(record, typed={}, values=values, sources={COMMAND_LINE: named})
+
+
+def load_if_saved(run: Path) -> SavedRun:
+    """Read a run's saved command. A result that was saved from Python has none, and a killed run only a part."""
+    try:
+        return load_saved_run(run)
+    except TempconsError:
+        return SavedRun({}, [], {}, is_sweep=False)
+
+
+def _as_texts(values: Mapping[str, Any]) -> Texts:
+    return {name: format_value(value, _as_typed) for name, value in values.items() if affects_result(name)}
+
+
+def _as_typed(value: Any) -> str:
+    return value if isinstance(value, str) else json.dumps(value).removesuffix(".0")
