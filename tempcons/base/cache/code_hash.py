@@ -1,28 +1,36 @@
-"""A hash of a stage's source code for its cache key, so that a changed line invalidates the result."""
+"""A hash of the code that a stage runs for its cache key, so that a changed line invalidates the result.
+
+It is the hash of the source, as long as the process can have loaded only one version of each file. After a reload or
+``%autoreload``, old and new code may be mixed. The hash is then one that no other process gets.
+"""
 
 import ast
 import hashlib
+import os
 import secrets
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
 from functools import cache, partial
-from importlib import util
+from importlib import import_module, util
 from pathlib import Path
 from pkgutil import resolve_name
 from types import ModuleType
 
+from tempcons.base.cache.keys import hash_file_once
+from tempcons.base.runtime import loaded_code
+from tempcons.base.runtime.loaded_code import PACKAGE, UNKNOWN, file_of, is_library, versions_of
+from tempcons.base.runtime.module_state import count_revisions
+
 ROOT = Path(__file__).parents[3]
-PACKAGE = "tempcons"
 # Modules that no result depends on: argument handling, messages and the cache itself.
 IGNORED = {
     PACKAGE,
     *(f"{PACKAGE}.{name}" for name in ("base.cache", "errors", "base.runtime.events", "base.runtime.progress")),
-    f"{PACKAGE}.base.runtime.stage_log",
+    *(f"{PACKAGE}.base.runtime.{name}" for name in ("loaded_code", "stage_log")),
     *(f"{PACKAGE}.base.settings.{name}" for name in ("catalogue", "cli", "help", "migration", "old_names")),
 }
-INSTALL_FOLDERS = {"site-packages", "dist-packages"}
-
-_of_imported: dict[str, tuple[object, str]] = {}  # by a user's module: the spec that it was imported with, its hash
+PROCESS = secrets.token_hex()
 
 
 def hash_code(module: str) -> str:
@@ -31,7 +39,7 @@ def hash_code(module: str) -> str:
     Imports inside functions count. So do imports for type annotations, because stages receive networks as arguments.
     Comments, docstrings and blank lines don't count.
     """
-    return _hash_imports(ROOT, module, _read_once)
+    return _hash_modules(_with_imports(module))
 
 
 def hash_function(function: Callable) -> str:
@@ -40,84 +48,159 @@ def hash_function(function: Callable) -> str:
 
 
 def hash_target(target: str) -> str:
-    """Return the SHA-256 of the code of a class, given its dotted name. No code of a user's is imported.
+    """Return the SHA-256 of the code of a class, given its dotted name.
 
-    For a user's class, that is its module and the modules in the same folder that it imports; for an installed one,
-    its entire package. A module that changes after it was imported keeps its hash, as its old code still runs.
+    For a user's class, that is its module and the user's other modules that it imports; for an installed one, its
+    entire package. A class from a notebook's cell has no file, and gets a new hash each time.
+
+    A user's module is imported only if it uses ``sys.path``, as its imports can't be found before that has run.
     """
     package = target.partition(".")[0]
     if package == PACKAGE:  # a public name, or one of an earlier release, doesn't tell its file
         named = resolve_name(target)
         return hash_code(named.__name__ if isinstance(named, ModuleType) else named.__module__)
-    if package == "__main__":  # a notebook has no file, so nothing is reused in another session
-        script = getattr(sys.modules[package], "__file__", None)
-        return _hash(Path(script).read_text(encoding="utf-8") if script else secrets.token_hex())
-    spec = util.find_spec(package) if package.isidentifier() else None
-    locations = spec and (spec.submodule_search_locations or (spec.has_location and [str(spec.origin)]))
-    if not locations:
-        return ""
-    location = Path(next(iter(locations)))
+    if _is_interactive(package):
+        return secrets.token_hex()
     module = target
-    while "." in module and not _path(location.parent, module).is_file():
+    while "." in module and not _find_file(module):
         module = module.rpartition(".")[0]
-    imported = getattr(sys.modules.get(module), "__spec__", None)
-    if imported is None or _of_imported.get(module, [None])[0] is not imported:
-        _of_imported[module] = imported, _hash_foreign(location, module)
-    return _of_imported[module][1]
+    path = _find_file(module)
+    if path is None or (is_library(path) and package != "__main__"):
+        return _hash_package(package)
+    modules = _with_imports(module)
+    sources = (source for versions in modules.values() for source in versions if source)
+    if module not in sys.modules and any(b"sys.path" in source for source in sources):
+        with suppress(Exception):  # a run that needs the module reports that
+            import_module(module)
+        modules = _with_imports(module)
+    return _hash_modules(modules)
 
 
-def _hash_foreign(location: Path, module: str) -> str:
-    if location.parent.name not in INSTALL_FOLDERS and _path(location.parent, module).is_file():
-        return _hash_imports(location.parent, module, _read)
-    files = sorted(location.rglob("*.py")) if location.is_dir() else [location]
-    return hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest()
+def _is_interactive(name: str) -> bool:
+    """Return whether a module's code comes from no file. An editor that sends cells to IPython may still name one."""
+    if name == "__main__" and loaded_code.ipython_shell():
+        return True
+    module = sys.modules.get(name)
+    return module is not None and module.__spec__ is None and file_of(module) is None
 
 
-def _hash_imports(root: Path, module: str, read: Callable[[Path, str], tuple[str, list[str]]]) -> str:
-    hashes: dict[str, str] = {}
+def _hash_modules(modules: dict[str, set[bytes | None]]) -> str:
+    """Hash modules, given each one's versions by its name."""
+    hashes = {name: sorted({_parse(source)[0] for source in versions}) for name, versions in modules.items()}
+    text = repr(sorted(hashes.items()))
+    if all(len(hashes[name]) == 1 and UNKNOWN not in modules[name] for name in modules):
+        return _hash(text)
+    revisions = [count_revisions(name) for name in sorted(modules)]
+    return _hash(f"{text} {PROCESS} {os.getpid()} {revisions}")
+
+
+def _hash_package(package: str) -> str:
+    """Hash all files of a package that is installed or compiled."""
+    files = []
+    for location in map(Path, _locations(package)):
+        files += sorted(location.rglob("*.py")) if location.is_dir() else [location]
+    if package in sys.modules and any(loaded_code.changed_since_import(package, str(path)) for path in files):
+        return secrets.token_hex()
+    return _hash(repr([hash_file_once(path) for path in files]))
+
+
+def _with_imports(module: str) -> dict[str, set[bytes | None]]:
+    """Return the versions of a module and of those that it imports: our modules for one of ours, or else the user's."""
+    modules: dict[str, set[bytes | None]] = {}
     pending = [module]
-    is_ours = module.partition(".")[0] == PACKAGE
     while pending:
         name = pending.pop()
-        if name not in hashes:
-            hashes[name], imported = read(root, name)
-            pending += [other for other in imported if (other.partition(".")[0] == PACKAGE) == is_ours]
-    return _hash(repr(sorted(hashes.items())))
+        if name in modules:
+            continue
+        path = _find_file(name)
+        modules[name] = versions_of(name, path) if path else {UNKNOWN}
+        package = name if path and path.endswith("__init__.py") else name.rpartition(".")[0]
+        for source in modules[name]:
+            pending += _our_imports(source, package, ROOT) if _is_ours(name) else _users_imports(source, package)
+    return modules
 
 
-def _read(root: Path, name: str) -> tuple[str, list[str]]:
-    """Return the SHA-256 of a module's syntax tree, and the modules in ``root`` that it imports."""
-    path = _path(root, name)
+@cache
+def _our_imports(source: bytes | None, package: str, root: Path) -> list[str]:
+    names = _absolute(_parse(source)[1], package)
+    return [name for name in names if _is_ours(name) and name not in IGNORED and _file_in([str(root)], name)]
+
+
+def _users_imports(source: bytes | None, package: str) -> Iterator[str]:
+    for name in _absolute(_parse(source)[1], package):
+        while name and not _is_ours(name):
+            if (path := _find_file(name)) and not is_library(path):
+                yield name
+            name = name.rpartition(".")[0]  # "import lab.losses" runs lab/__init__.py too
+
+
+@cache
+def _parse(source: bytes | None) -> tuple[str, list[str]]:
+    """Return the SHA-256 of a module's syntax tree, and the names that it imports. Relative ones start with dots."""
     try:
-        tree = ast.parse(path.read_bytes())
-    except SyntaxError:  # importing it reports that
+        tree = ast.parse(source or b"")
+    except (SyntaxError, ValueError):  # importing it reports that
         return "", []
-    package = name if path.stem == "__init__" else name.rpartition(".")[0]
-    imported = [other for other in _imported(tree, package) if other not in IGNORED and _path(root, other).is_file()]
     for block in _blocks(tree):  # comments never reach the syntax tree, but docstrings do
         block[:] = [node for node in block if not (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant))]
-    return _hash(ast.dump(tree)), imported
-
-
-_read_once = cache(_read)
+    return _hash(ast.dump(tree)), list(_imported(tree))
 
 
 def _hash(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()
 
 
-def _path(root: Path, name: str) -> Path:
-    path = root.joinpath(*name.split("."))
-    return path / "__init__.py" if (path / "__init__.py").is_file() else path.with_suffix(".py")
+def _is_ours(name: str) -> bool:
+    return name.partition(".")[0] == PACKAGE
 
 
-def _imported(tree: ast.AST, package: str) -> Iterator[str]:
+def _find_file(name: str) -> str | None:
+    """Return the source file of a module, without importing anything."""
+    if _is_ours(name):
+        return _file_in([str(ROOT)], name)
+    if name in sys.modules:
+        return file_of(sys.modules[name])
+    package, _, rest = name.partition(".")
+    locations = _locations(package)
+    if not rest and locations and locations[0].endswith(".py"):
+        return os.path.abspath(locations[0])
+    return _file_in(locations, rest)
+
+
+def _locations(package: str) -> list[str]:
+    """Return the folders of a top-level package, or the file of a top-level module."""
+    try:
+        spec = util.find_spec(package) if package.isidentifier() else None
+    except ValueError:  # it was loaded in another way than by an import, as a script is
+        return []
+    if spec is None:
+        return []
+    return list(spec.submodule_search_locations or ([str(spec.origin)] if spec.has_location else []))
+
+
+def _file_in(folders: Iterable[str], name: str) -> str | None:
+    for folder in folders:
+        stem = os.path.abspath(os.path.join(folder, *name.split(".")))
+        for path in (os.path.join(stem, "__init__.py"), f"{stem}.py"):
+            if os.path.isfile(path):
+                return path
+    return None
+
+
+def _absolute(names: Iterable[str], package: str) -> Iterator[str]:
+    for name in names:
+        with suppress(ImportError):  # a relative name that leaves the package; importing the module reports that
+            yield util.resolve_name(name, package)
+
+
+def _imported(tree: ast.AST) -> Iterator[str]:
     for node in (statement for block in _blocks(tree) for statement in block):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
-        elif isinstance(node, ast.ImportFrom) and (package or not node.level):
-            module = util.resolve_name("." * node.level + (node.module or ""), package)
-            yield from (module, *(f"{module}.{alias.name}" for alias in node.names))
+        elif isinstance(node, ast.ImportFrom):
+            module = "." * node.level + (node.module or "")
+            prefix = f"{module}." if node.module else module
+            yield from (module, *(prefix + alias.name for alias in node.names))
 
 
 def _blocks(node: ast.AST) -> Iterator[list[ast.AST]]:

@@ -8,6 +8,7 @@ import gc
 import hashlib
 import json
 import logging
+import secrets
 import shutil
 import time
 from collections.abc import Callable
@@ -25,6 +26,7 @@ from tempcons.base.cache.keys import describe, hash_file, make_key
 from tempcons.base.cache.usage import MANIFEST, CacheUser
 from tempcons.base.runtime.allocator import release_freed_memory
 from tempcons.base.runtime.events import StageReused, emit, running
+from tempcons.base.runtime.loaded_code import count_changes
 from tempcons.base.runtime.new_files import write_json
 from tempcons.errors import NotCachedError
 
@@ -66,6 +68,7 @@ class Cache:
         """
         depends = {"inputs": describe(depends), "code": hash_function(make), "installation": installation_key()}
         key = make_key(stage, depends)
+        changes = count_changes()
         folder = self.root / stage / key
         if not self.dry_run or folder.exists():
             self.user.use(folder)
@@ -86,7 +89,7 @@ class Cache:
                 with running(stage):
                     info = make(partial) or {}
             except BaseException:
-                if not resumable:  # its files are of no use, and may be what has filled the disk
+                if not resumable or count_changes() > changes:  # its files are of no use, and may have filled the disk
                     shutil.rmtree(partial, ignore_errors=True)
                 raise
             if resumable:
@@ -97,6 +100,10 @@ class Cache:
             write_json(partial / MANIFEST, manifest | {"hash": _hash_manifest(manifest)})
             for checkpoint in list(partial.rglob(CHECKPOINT)):
                 shutil.rmtree(checkpoint)
+            if count_changes() > changes:
+                log.warning("%s: code has changed while the stage ran, so no other run will reuse it", stage)
+                key = secrets.token_hex(8)
+                folder = folder.with_name(key)
             partial.rename(folder)
         self.records.append({"step": stage, "key": key, "path": str(folder), "reused": False, "seconds": seconds})
         log.info("%s: done in %.1f s", stage, seconds)

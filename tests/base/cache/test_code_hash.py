@@ -20,9 +20,7 @@ def package(tmp_path, monkeypatch):
     """A copy of the package, from which the code of steps is read."""
     copy = shutil.copytree(ROOT / "tempcons", tmp_path / "copy" / "tempcons")
     monkeypatch.setattr(step_code, "ROOT", copy.parent)
-    step_code._read_once.cache_clear()
-    yield copy
-    step_code._read_once.cache_clear()
+    return copy
 
 
 def change(path, old: str, new: str) -> None:
@@ -30,7 +28,6 @@ def change(path, old: str, new: str) -> None:
     text = path.read_text(encoding="utf-8")
     assert old in text
     path.write_text(text.replace(old, new, 1), encoding="utf-8")
-    step_code._read_once.cache_clear()
 
 
 def test_a_step_runs_again_after_a_changed_line(package, tmp_path):
@@ -63,7 +60,6 @@ def test_a_step_depends_on_what_it_imports(package, file, step, counts):
     before = step_code.hash_code(f"tempcons.{step}")
     with (package / file).open("a", encoding="utf-8") as module:
         module.write("\nmore = 1\n")
-    step_code._read_once.cache_clear()
     assert (step_code.hash_code(f"tempcons.{step}") != before) == counts
 
 
@@ -85,7 +81,6 @@ def test_every_way_to_import_counts(package):
         step.write_text(line, encoding="utf-8")
         for value in "12":
             (package / "mine" / "loss.py").write_text(f"loss = {value}", encoding="utf-8")
-            step_code._read_once.cache_clear()
             keys.add(step_code.hash_code("tempcons.consistency.step"))
     assert len(keys) == 6
 
