@@ -290,16 +290,6 @@ CODE_OF_INPUTS = {
 LISTENERS = {"tempcons.base.runtime.time_left", "tempcons.networks.training.run_log", "tempcons.compat.import_hook"}
 
 
-def hashed_modules(module: str) -> set[str]:
-    names = set()
-    pending = [module]
-    while pending:
-        name = pending.pop()
-        names.add(name)
-        pending += set(code_hash._read_once(code_hash.ROOT, name)[1]) - names
-    return names
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("settings", [f"edit=nada_elf {JOINT} metrics.controls=true", "inversion=encoder edit=beard"])
 def test_all_code_that_a_stage_runs_is_in_its_key(run, settings, tmp_path, monkeypatch):
@@ -320,7 +310,7 @@ def test_all_code_that_a_stage_runs_is_in_its_key(run, settings, tmp_path, monke
                 sys.setprofile(None)
                 threading.setprofile(None)
                 roots = [make.__module__, *(f"tempcons.{name}" for name in CODE_OF_INPUTS.get(stage, []))]
-                hashed = set().union(code_hash.IGNORED, LISTENERS, *map(hashed_modules, roots))
+                hashed = set().union(code_hash.IGNORED, LISTENERS, *map(code_hash._with_imports, roots))
                 unhashed.setdefault(stage, set()).update(n for n in called - hashed if n.startswith("tempcons."))
 
         return get(self, stage, depends, traced_make, resumable)
