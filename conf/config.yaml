@@ -116,6 +116,8 @@ hydra:
   callbacks:
     sweep:
       _target_: tempcons.run.sweep.callback.SweepCallback
+    folder:
+      _target_: tempcons.run.folder_callback.FolderCallback
   run:
     dir: ${output.root}/${now:%Y-%m-%d}/${now:%H-%M-%S}_${run_label:${codes},${hydra:runtime.choices.edit}}_${run_id:}
   sweep:

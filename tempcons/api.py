@@ -6,10 +6,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
 
 from tempcons.base.runtime.new_files import new_folder
 from tempcons.base.runtime.process_state import preserve_environment, preserve_training_state
+from tempcons.base.runtime.reuse import collect_reused, print_reused
+from tempcons.base.runtime.run_files import PHOTO, SETTINGS, VIDEO
 from tempcons.errors import ConfigError
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
@@ -26,9 +28,10 @@ class Result:
 
     Attributes:
         folder: contains all output files.
-        video: the edited clip or photo. Without compositing, the aligned crops side by side.
-        report: a page that compares the source, the direct edit and the result. Not written for photos.
+        video: the edited clip or photo. Without compositing, the aligned crops side by side. None for a dry run.
+        report: a page that compares the source, direct edit and result. None for a photo, a draft or a dry run.
         metrics: the metrics of the result, and for an edit the last value of all else that the run logged.
+        reused: the stages that came from the cache, such as "invert" and "phase2".
 
     Example:
         >>> import tempcons
@@ -37,9 +40,10 @@ class Result:
     """
 
     folder: Path
-    video: Path
-    report: Path
+    video: Path | None
+    report: Path | None
     metrics: dict[str, float]
+    reused: tuple[str, ...] = ()
 
 
 @preserve_training_state()
@@ -53,10 +57,10 @@ def edit(
         settings: the name of an edit or a text prompt such as "heavy make-up", and command-line overrides such as
             "edit.strength=1.3", "phase=direct" or "--config-dir=FOLDER".
         edit: the edit as a keyword, or several: "[smile,beard]". Defaults to "smile" unless ``settings`` name one.
-        folder: the output folder. Defaults to a new one in ``output.root``.
+        folder: the output folder, in which this run replaces an earlier one. Defaults to a new one in ``output.root``.
 
     Raises:
-        TempconsError: invalid input or settings.
+        TempconsError: invalid input or settings, or an edit both in ``settings`` and as ``edit``.
 
     Example:
         >>> import tempcons
@@ -73,25 +77,45 @@ def edit(
     if folder is not None:
         settings = (setting("output.root", Path(folder).parent), *settings)
     settings = tuple(override if "=" in override else f"edit={override}" for override in settings)
-    edit_prefixes = ("edit=", "edit.stack=") if edit else ("edit=", "edit.stack=", "edit.target=")
-    if not any(override.startswith(edit_prefixes) for override in settings):
-        settings = (f"edit={edit or 'smile'}", *settings)
+    settings = _with_edit(settings, cast(str | None, edit))  # checked above
     from tempcons.base.settings.cli import compose_overrides, without_directory_flags
     from tempcons.base.settings.origin import Origin
     from tempcons.base.settings.saved_run import save_run
     from tempcons.run import pipeline
     from tempcons.run.arguments import expand_arguments
     from tempcons.run.config import parse
+    from tempcons.run.stages.job import claim_for_run
 
     overrides = without_directory_flags(expand_arguments([setting("clip.path", clip), *settings]))
     composed = compose_overrides(overrides)
     config = parse(composed, Origin.of_overrides(overrides))
-    output_folder = Path(folder or new_folder(config.output.root, config.edit.name))
-    metrics = pipeline.run_pipeline(config, output_folder)
-    if not config.dry_run:
-        save_run(output_folder, composed, overrides)
-    video = next(output_folder.glob("full.*"), output_folder / "side_by_side.mp4")
-    return Result(output_folder, video, output_folder / "report.html", metrics)
+    output_folder = Path(folder or new_folder(config.output.root, config.edit.name)).expanduser()
+    with collect_reused() as reused, claim_for_run(config, output_folder) as claim:
+        if claim:
+            claim.reserve(*SETTINGS)
+        metrics = pipeline.run_pipeline(config, output_folder)
+        if claim:
+            save_run(output_folder, composed, overrides)
+        written = claim.files if claim else set()
+    video = _first_written(output_folder, written, *VIDEO, *PHOTO, "side_by_side.mp4")
+    report = _first_written(output_folder, written, "report.html")
+    return Result(output_folder, video, report, metrics, tuple(reused))
+
+
+def _with_edit(settings: tuple[str, ...], edit: str | None) -> tuple[str, ...]:
+    """Add the keyword ``edit`` to the settings, or the default edit if neither has one."""
+    named = [override for override in settings if override.lstrip("+").startswith(("edit=", "edit.stack="))]
+    if edit and named:
+        finding = f"the edit is given twice, as {named[0]} and as the keyword edit={edit!r}"
+        raise ConfigError("edit", finding, 'give it once, or several as a list: edit=["smile", "older"]')
+    has_prompt = any(override.startswith("edit.target=") for override in settings)
+    if named or (has_prompt and not edit):
+        return settings
+    return f"edit={edit or 'smile'}", *settings
+
+
+def _first_written(folder: Path, written: set[str], *names: str) -> Path | None:
+    return next((folder / name for name in names if name in written), None)
 
 
 @overload
@@ -113,7 +137,7 @@ def steady(*arguments: Any, folder: str | Path | None = None) -> Any:
     Args:
         arguments: the original and the edited video, or only the edited one. Either may be a folder of images. Settings
             may follow, as on the command line: "strength=0.5", "clip.end=4s", "output.root=FOLDER".
-        folder: the output folder. Defaults to a new one in ``output.root``.
+        folder: the output folder, in which this run replaces an earlier one. Defaults to a new one in ``output.root``.
 
     Returns:
         The files of the result. For videos in memory, the steady frames in the form of the edited ones.
@@ -148,9 +172,11 @@ def steady(*arguments: Any, folder: str | Path | None = None) -> Any:
         return steady_in_memory(edited, original, config.strength)
     from tempcons.tools.deflicker.run import run
 
-    output_folder = Path(folder or new_folder(str(config.root), "steady"))
-    video, metrics = run(str(edited), None if original is None else str(original), output_folder, config)
-    return Result(output_folder, video, output_folder / "report.html", metrics)
+    output_folder = Path(folder or new_folder(str(config.root), "steady")).expanduser()
+    with collect_reused() as reused:
+        video, metrics = run(str(edited), None if original is None else str(original), output_folder, config)
+    print_reused(reused)
+    return Result(output_folder, video, output_folder / "report.html", metrics, tuple(reused))
 
 
 @preserve_environment()

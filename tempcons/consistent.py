@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import glob
+import json
 import shutil
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -9,9 +11,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from tempcons.base.runtime.exit_codes import explain_unwritable
-from tempcons.base.runtime.new_files import check_folder, new_folder
+from tempcons.base.runtime.folder_claim import claim_folder
+from tempcons.base.runtime.new_files import new_folder
 from tempcons.base.runtime.process_state import preserve_training_state
 from tempcons.base.runtime.progress import show_progress
+from tempcons.base.runtime.run_files import REPORT, files_of_run
+from tempcons.base.runtime.run_folder import RESULT_FILE
 from tempcons.errors import InputError
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
@@ -66,21 +71,42 @@ class Consistent:
     def save(self, folder: str | Path) -> Path:
         """Write the folder of a run: videos, report, metrics, and the file that :func:`load` reads. Returns it.
 
+        They replace an earlier run in that folder.
+
         Raises:
-            TempconsError: the folder can't be written, or this is a loaded layer other than layer 0.
+            TempconsError: the folder can't be written, this is a loaded layer other than layer 0, or the run that it
+                was loaded from has been replaced.
         """
         from tempcons.run.report.outcome import report_of, write_outcome
 
         if self._origin is None:
             raise InputError("save", "this result has no report of its own", "copy the folder of its run instead")
         folder = Path(folder).expanduser()
-        check_folder(folder)
-        with explain_unwritable():
-            if not isinstance(self._origin, Path):
+        if isinstance(self._origin, Path) and not self._is_stored_in(self._origin):
+            finding = f"{self._origin} no longer holds the run that this result was loaded from"
+            raise InputError("save", finding, "repeat that run; it reuses the cache")
+        if self._origin == folder.resolve():
+            return folder
+        with explain_unwritable(), claim_folder(folder) as claim:
+            if isinstance(self._origin, Path):
+                names = files_of_run(self._origin) | {RESULT_FILE}
+                claim.reserve(*map(glob.escape, names))
+                for name in names:
+                    (folder / name).parent.mkdir(parents=True, exist_ok=True)
+                    shutil.copy2(self._origin / name, folder / name, follow_symlinks=False)
+            else:
+                claim.reserve(*REPORT)
                 write_outcome(folder, self._origin, report_of(self._origin, "codes"))
-            elif not folder.samefile(self._origin):
-                shutil.copytree(self._origin, folder, symlinks=True, dirs_exist_ok=True)
+            claim.remove_earlier_run()
         return folder
+
+    def _is_stored_in(self, folder: Path) -> bool:
+        from tempcons.networks.weights.run_result import ResultFile
+
+        if not (folder / RESULT_FILE).is_file():
+            return False
+        stored = ResultFile.read(folder / RESULT_FILE, with_tensors=False).header["metrics"]
+        return json.dumps(stored) == json.dumps({name: self.metrics.get(name) for name in stored})  # NaN isn't NaN
 
     def __repr__(self) -> str:
         shapes = f"codes={tuple(self.codes.shape)}, frames={tuple(self.frames.shape)}"
@@ -90,8 +116,10 @@ class Consistent:
         from tempcons.base.frames import Frames, to_frames
         from tempcons.run.report.outcome import notebook_view, videos_of
 
-        if isinstance(self._origin, Path) and (video := self._origin / "side_by_side.mp4").is_file():
-            return notebook_view(video, self.metrics)
+        if isinstance(self._origin, Path) and self._is_stored_in(self._origin):
+            video = self._origin / "side_by_side.mp4"
+            if video.is_file():
+                return notebook_view(video, self.metrics)
         if self._origin is None or isinstance(self._origin, Path):
             return notebook_view({"result": Frames(to_frames(self.moved_frames))}, self.metrics)
         return notebook_view(videos_of(self._origin), self.metrics)

@@ -53,6 +53,7 @@ def main() -> None:
         frames = (paint(draw_ink_wash(frame), random) for frame in read_pyav(video, range(FRAMES.stop)))
         edit = write_video(Path(folder, "painted.mp4"), frames, VideoSettings(float(video.fps)))
         result = tempcons.steady(clip, edit, f"output.root={folder}", f"output.cache={folder}/cache").video
+        assert result is not None
         videos = {"source": clip, "painted frame by frame": edit, "tempcons steady": result}
         columns = [read_tiles(path, FRAMES, caption) for caption, path in videos.items()]
     first, *rest = map(Image.fromarray, np.concatenate(columns, axis=2)[:, :, :-GAP_PX])

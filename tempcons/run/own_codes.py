@@ -14,11 +14,14 @@ from torch import Tensor, nn
 
 from tempcons.base.cache import Cache
 from tempcons.base.frames import to_images
+from tempcons.base.runtime.folder_claim import claim_folder
 from tempcons.base.runtime.latest import point_latest
 from tempcons.base.runtime.new_files import check_folder
+from tempcons.base.runtime.run_files import REPORT
 from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.base.settings.argument import is_within
 from tempcons.base.settings.components import Component
+from tempcons.base.settings.named_inputs import named_inputs
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import build_dataclass, convert_value
@@ -79,8 +82,7 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
     generator = _load_generator(family, trainer)
     codes = _in_declared_shape(codes, generator, family.name, path)
     raw, composed = _resolved(config, origin, path.stem, is_spatial=codes.ndim > 3)
-    for needed in (folder, Path(output.cache)):
-        check_folder(needed)
+    check_folder(Path(output.cache))
 
     source = None if clip is None else lambda adapted: _resized(clip, adapted)
     fps = clip.fps if clip else (clip_config.fps or FOLDER_FPS) / clip_config.stride
@@ -92,13 +94,17 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
         context = Context(method.family, cache, *shared, phases.log_gradients)
         return CachedPhases.of(phases.video, phases.recipe, context)
 
-    with explain_memory(trainer.name, has_own_codes=True), method.open_log(folder) as run_log:
-        outcome = method.run(run_log, cached)
-        with logged_stage("metrics and report"):
-            run_log.replay_epochs({name: outcome.phases[name].folder for name in outcome.epochs}, cache.reused)
-            report = report_of(outcome, path.stem, fps, steps=cache.records, source=str(clip.source if clip else path))
-            files = write_outcome(folder, outcome, report)
-        run_log.log_results(outcome.metrics, files)
+    with claim_folder(folder, named_inputs(config)) as claim:
+        claim.reserve(*REPORT)
+        with explain_memory(trainer.name, has_own_codes=True), method.open_log(folder) as run_log:
+            outcome = method.run(run_log, cached)
+            with logged_stage("metrics and report"):
+                run_log.replay_epochs({name: outcome.phases[name].folder for name in outcome.epochs}, cache.reused)
+                input_path = str(clip.source if clip else path)
+                report = report_of(outcome, path.stem, fps, steps=cache.records, source=input_path)
+                files = write_outcome(folder, outcome, report)
+            claim.remove_earlier_run()
+            run_log.log_results(outcome.metrics, files)
     point_latest(folder, Path(output.root))
     print_metrics(report)
     print(f"video: {files['side_by_side']}\nreport: {folder / 'report.html'}")

@@ -9,6 +9,7 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.base.runtime.latest import point_latest
+from tempcons.base.runtime.reuse import collect_reused, print_reused
 from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.networks.context import Context
 from tempcons.run.config import Config
@@ -19,7 +20,7 @@ from tempcons.run.stages.dry_run import without_downloads
 from tempcons.run.stages.each_person import PersonResult, apply_edit, configs_per_person
 from tempcons.run.stages.editors import adapt_editors, prepare_editors
 from tempcons.run.stages.evaluation import evaluate
-from tempcons.run.stages.job import open_job
+from tempcons.run.stages.job import claim_for_run, open_job
 from tempcons.run.stages.phases import run_recipe
 from tempcons.run.stages.reconstruction import with_reconstruction
 from tempcons.run.stages.reference_frames import direct_edit, reference_indices
@@ -27,6 +28,8 @@ from tempcons.run.stages.reference_frames import direct_edit, reference_indices
 
 def run_pipeline(config: Config, folder: str | Path) -> dict[str, float]:
     """Run the stages that ``config`` selects, reusing cached ones, and write the outputs to ``folder``.
+
+    They replace an earlier run in that folder. If this run fails before it has a video, the earlier one stays.
 
     Returns:
         The result's metrics, such as "e_warp", and the last value of every other key that the run logged, such as
@@ -43,7 +46,12 @@ def run_pipeline(config: Config, folder: str | Path) -> dict[str, float]:
     """
     folder = Path(folder).expanduser()
     downloads = without_downloads(config) if config.dry_run else nullcontext()
-    with downloads, open_job(config, folder) as job:  # clip, networks, cache, loggers
+    with (
+        downloads,
+        collect_reused() as reused,
+        claim_for_run(config, folder),
+        open_job(config, folder) as job,  # clip, networks, cache, loggers
+    ):
         edits: list[PersonResult] = []
         for person_config in configs_per_person(job):
             person_config = prepare_editors(person_config, job)  # such as learning a style
@@ -59,6 +67,7 @@ def run_pipeline(config: Config, folder: str | Path) -> dict[str, float]:
                 return {}
             files = save_report(report, edits, files, job)  # and the result that tempcons.load reads
     point_latest(folder, Path(config.output.root))
+    print_reused(reused)
     print_summary(report, files, job)
     return {} if report is None else job.run_log.last_values
 

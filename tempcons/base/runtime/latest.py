@@ -20,10 +20,10 @@ def point_latest(folder: Path, root: Path) -> None:
         if sys.platform == "win32":  # symbolic links need a privilege there
             import _winapi
 
-            _winapi.CreateJunction(os.path.abspath(folder), str(temporary))
+            _winapi.CreateJunction(os.path.realpath(folder), str(temporary))
             latest.unlink(missing_ok=True)  # a rename can't replace a junction
         else:
-            temporary.symlink_to(os.path.relpath(folder, root))
+            temporary.symlink_to(os.path.relpath(folder.resolve(), root.resolve()))
         temporary.replace(latest)
     except OSError as error:  # the file system has no links
         temporary.unlink(missing_ok=True)

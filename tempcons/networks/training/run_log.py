@@ -13,6 +13,7 @@ from pytorch_lightning.loggers import Logger
 from pytorch_lightning.utilities import rank_zero_only
 
 from tempcons.base.runtime.events import CurvePoint, EpochPoint, Event, emit, subscribe
+from tempcons.base.runtime.folder_claim import claim_subfolder
 from tempcons.base.settings.components import Component
 from tempcons.networks.training.callbacks import VALIDATION_KEYS, load_epochs
 from tempcons.networks.training.logger_settings import CURVES_FILE
@@ -44,6 +45,8 @@ class RunLog:
                 logger: Logger = component.build(Logger, save_dir=str(folder), settings=settings)
                 self._loggers.append(logger)
                 stack.push(partial(_finalize, logger))
+                if logger.log_dir:
+                    claim_subfolder(folder, Path(logger.log_dir))
                 logger.log_hyperparams(settings)
             stack.enter_context(subscribe(self._on_event))
             self._resources = stack.pop_all()

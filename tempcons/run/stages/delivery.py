@@ -50,6 +50,7 @@ def deliver(edits: Sequence[PersonResult], job: Job) -> dict[str, Path]:
         else:
             with opencv_in_one_thread():
                 files = write_edited(targets, job.clip, edit, config.render, title, config.draft)
+    job.remove_earlier_run()
     weights = provenance(config, job.clip, job.context)["weights"]
     files |= save_run_filter(job.folder, config.edit.name, first.filter_layers(), weights)
     if not job.is_direct:
@@ -75,6 +76,7 @@ def save_report(
         job.run_log.log_epochs(phase_folders, job.context.cache.reused)
         write_results(job.folder, stored_results(report, edits), original, job.config.family.generator, device)
         all_files = write_report(job.folder, report, files)
+    job.remove_earlier_run()
     job.run_log.log_settings({name: report.settings[name] for name in (USED, PLAN)})
     job.run_log.log_results(report.logged, all_files)
     return all_files

@@ -1,12 +1,16 @@
 """Setting up a run: checks, the clip, the networks, the cache and the loggers."""
 
+import glob
 import logging
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from tempcons.base.cache import Cache
+from tempcons.base.runtime import run_files
+from tempcons.base.runtime.folder_claim import Claim, claim_folder, current_claim
+from tempcons.base.settings.named_inputs import named_inputs
 from tempcons.consistency.setup.checks import check_trainable
 from tempcons.editing.prompts import log_prompts
 from tempcons.networks.context import Context
@@ -52,6 +56,16 @@ class Job:
         """Whether the edit is composited into the source. Otherwise the run ends with the aligned crops."""
         return self.is_photo or self.config.composites
 
+    def remove_earlier_run(self) -> None:
+        """Give up the run that the folder had before, because this one has written a result."""
+        if claim := current_claim(self.folder):
+            claim.remove_earlier_run()
+
+
+def claim_for_run(config: Config, folder: Path) -> AbstractContextManager[Claim | None]:
+    """Return :func:`claim_folder` for a run. A dry run leaves the folder as it is, and gets None."""
+    return nullcontext() if config.dry_run else claim_folder(folder, named_inputs(config.composed))
+
 
 @contextmanager
 def open_job(config: Config, folder: Path) -> Iterator[Job]:
@@ -70,6 +84,8 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
     log.info("device: %s, generator: %d px, budget: %s", describe_device(device), family.size, budget)
     face_network = load_face_network(device) if config.metrics.identity and not config.dry_run else None
     is_photo = len(source.frames) == 1
+    if claim := current_claim(folder):
+        claim.reserve(*_output_names(config, is_photo))
     warn_of_unused_settings(config.edit, config.composed, is_photo or config.composites)
     warn_of_unused_recipe(config, family, len(source.frames))
     # Without phases there is nothing to log, and W&B takes seconds to start.
@@ -85,3 +101,20 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
             log.info("%s is a photo, so the phases and the metrics are skipped", source.source.name)
         with time_left(config, source):
             yield Job(config, folder, source, context, run_log, face_network)
+
+
+def _output_names(config: Config, is_photo: bool) -> list[str]:
+    """Return the patterns of the files that a run may write, apart from its logs."""
+    names = [run_files.MANIFEST]
+    if is_photo or config.composites:
+        names += [*(run_files.PHOTO if is_photo else run_files.VIDEO), run_files.FILTER]
+        if config.render.layer:
+            names += ["layer.png" if is_photo else "layer.mov"]
+    if not is_photo and not config.draft:
+        names += [*run_files.REPORT, *(f"{glob.escape(name)}.mp4" for name in config.baselines)]
+        if config.compare is not None:
+            names += [f"recipe_{config.compare.recipe}.mp4"]
+    editors = [part.editor for person in (config, *config.others) for part in person.edit.parts]
+    if any(getattr(editor, "examples", None) for editor in editors):
+        names += run_files.STYLE
+    return names

@@ -23,6 +23,7 @@ from tempcons.tools.deflicker.steps import DeflickerResult
 
 COLUMNS = ("e_guided_1", "e_guided_8", "sharpness")
 TITLES = {"original": "Original", "edited": "Edited", "steady": "Without flicker"}
+PREVIEWS = "small"  # the subfolder for the videos that the page embeds
 GAPS = {"e_guided_1": 1, "e_guided_8": 8}  # for each metric, the distance in frames within a pair
 PAIRS = 12  # the number of pairs that each metric is measured on
 MEASURED_PX = 256  # the longer side at which the errors are measured
@@ -43,7 +44,7 @@ def write_report(folder: Path, result: DeflickerResult, inputs: Mapping[str, Any
     videos |= {"edited": result.edit.frames.stream(), "steady": result.stream()}
     pairs = {name: _sample_pairs(result.scenes, count, gap) for name, gap in GAPS.items()}
     sampled = {position for sample in pairs.values() for pair in sample for position in pair}
-    copies = folder / "small"
+    copies = folder / PREVIEWS
     samples = {name: Sample(sampled) for name in videos}
     for name, frames in videos.items():
         watched = track(samples[name].watch(islice(frames, count)), f"writing the report, {name}", count)

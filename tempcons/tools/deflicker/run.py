@@ -7,11 +7,13 @@ from pathlib import Path
 
 import numpy as np
 
+from tempcons.base.runtime.folder_claim import claim_folder
 from tempcons.base.runtime.latest import point_latest
 from tempcons.base.runtime.new_files import all_or_nothing, check_folder
 from tempcons.base.runtime.progress import track
+from tempcons.base.runtime.run_files import STEADY, SUMMARY
 from tempcons.run.metrics.table import print_table
-from tempcons.tools.deflicker.report import COLUMNS, TITLES, write_report
+from tempcons.tools.deflicker.report import COLUMNS, PREVIEWS, TITLES, write_report
 from tempcons.tools.deflicker.settings import SteadySettings
 from tempcons.tools.deflicker.steps import DeflickerResult, remove_flicker
 from tempcons.video.clip import ClipConfig, find_source
@@ -28,21 +30,26 @@ TOLERANCE = 1.05  # a result whose warping error is within this factor of the ed
 
 
 def run(edited: str, original: str | None, folder: Path, settings: SteadySettings) -> tuple[Path, dict[str, float]]:
-    """Write the steady video and its report into a folder; return the video and its metrics.
+    """Write the steady video and its report into a folder, in place of an earlier run; return the video and metrics.
 
     Raises:
         TempconsError: something the user can fix.
         KeyboardInterrupt: the run was stopped; the same call resumes it.
     """
-    for path in filter(None, (original, edited)):
+    inputs = list(filter(None, (original, edited)))
+    for path in inputs:
         refuse_arrays(path)
         find_source(ClipConfig(path))
     for output in (folder.parent, settings.cache):
         check_folder(output)
-    result = remove_flicker(edited, original, settings)
-    video = _write_videos(folder, result, settings.render)
-    with all_or_nothing(folder):
-        metrics = write_report(folder, result, {"edited": edited, "original": original, "strength": settings.strength})
+    with claim_folder(folder, [Path(path).expanduser() for path in inputs]) as claim:
+        claim.reserve(*STEADY, *SUMMARY, f"{PREVIEWS}/**", *(["layer.mov"] if settings.render.layer else []))
+        result = remove_flicker(edited, original, settings)
+        video = _write_videos(folder, result, settings.render)
+        claim.remove_earlier_run()
+        manifest = {"edited": edited, "original": original, "strength": settings.strength}
+        with all_or_nothing(folder):
+            metrics = write_report(folder, result, manifest)
     point_latest(folder, settings.root)
     print_table("full frames", {TITLES[name]: row for name, row in metrics.items()}, COLUMNS, TITLES["edited"])
     before = metrics["edited"]["e_guided_1"]
