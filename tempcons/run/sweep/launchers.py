@@ -1,7 +1,9 @@
 """Divides a machine's GPUs and cores among the jobs of a sweep, in the way that suits Hydra's launcher."""
 
+import multiprocessing
 import os
 import sys
+from concurrent.futures import ProcessPoolExecutor
 from typing import Any
 
 from omegaconf import DictConfig, flag_override
@@ -15,6 +17,7 @@ AUTOMATIC = 0  # the value of ``n_jobs`` that is replaced when the sweep starts
 JOBS_WITHOUT_GPU = 2
 # If one of these is swept, some jobs may have more devices than the sweep's own settings say.
 CHOOSING_DEVICES = {"trainer", "trainer.devices", "experiment"}
+START_METHOD = "spawn"  # of the process that examines the GPUs; a forked one couldn't use CUDA if its parent had
 
 
 def launcher_of(hydra: Any) -> str:
@@ -70,14 +73,12 @@ def _prepare_basic(config: DictConfig) -> None:
 def _prepare_joblib(config: DictConfig, job_count: int) -> int:
     """Choose and return the number of jobs that run at a time."""
     cores = available_cpus()
+    gpus = _offer_gpus(config)
     count = config.hydra.launcher.n_jobs
     if count == AUTOMATIC:
-        gpus = _offer_gpus(config) if job_count > 1 else []
         count = min(len(gpus) or min(JOBS_WITHOUT_GPU, cores), job_count)
         with flag_override(config.hydra, "readonly", False):
             config.hydra.launcher.n_jobs = count
-    elif count != 1:  # joblib runs a single job in this process, which must not have started CUDA by then
-        _offer_gpus(config)
     if count < 0:  # joblib counts down from the number of cores
         count = max(1, cores + 1 + count)
     threads = config.trainer.num_threads or os.environ.get("OMP_NUM_THREADS") or max(1, cores // count)
@@ -95,12 +96,21 @@ def _offer_gpus(config: DictConfig) -> list[str]:
     """Let jobs choose among the visible GPUs that PyTorch has code for, and return these."""
     gpus = _gpus_of(config)
     if len(gpus) > 1:
-        from tempcons.networks.training.gpu import unsupported_gpus  # loads PyTorch
-
-        problems = unsupported_gpus()
+        problems = _unsupported_gpus()
         if len(problems) < len(gpus):  # otherwise each job reports the problem with its remedy
             for index, problem in problems.items():
                 print(f"sweep: GPU {gpus[index]} gets no jobs: {problem}", file=sys.stderr)
             gpus = [name for index, name in enumerate(gpus) if index not in problems]
     os.environ[JOB_GPUS_ENV] = ",".join(gpus)
     return gpus
+
+
+def _unsupported_gpus() -> dict[int, str]:
+    """Examine the GPUs in another process, since that starts CUDA, and no GPU can be hidden afterwards.
+
+    With one job at a time, joblib runs the jobs in this process.
+    """
+    from tempcons.networks.training.gpu import unsupported_gpus  # loads PyTorch
+
+    with ProcessPoolExecutor(1, multiprocessing.get_context(START_METHOD)) as process:
+        return process.submit(unsupported_gpus).result()

@@ -1,5 +1,6 @@
 """How a sweep divides simulated GPUs and cores among its jobs, and what a failed job reports."""
 
+import functools
 import os
 import tempfile
 from types import SimpleNamespace
@@ -28,6 +29,7 @@ def machine(tmp_path, monkeypatch):
     """Four GPUs and twelve cores."""
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     monkeypatch.setattr(launchers, "available_cpus", lambda: 12)
+    monkeypatch.setattr(launchers, "START_METHOD", "fork", raising=False)  # the new process has the simulated cards too
     with preserve_environment():
         os.environ["CUDA_VISIBLE_DEVICES"] = "2,3,5,7"
         for name in ("OMP_NUM_THREADS", "OPENCV_FOR_THREADS_NUM"):
@@ -95,6 +97,22 @@ def test_an_old_display_card_gets_no_work(monkeypatch, capsys):
     check_gpus(2)
     with pytest.raises(ConfigError, match=r"includes GPU 2, but .* no code for sm6.*CUDA_VISIBLE_DEVICES"):
         check_gpus(3)
+
+
+@pytest.mark.parametrize(("settings", "job_count"), [([], 20), ([], 1), (["hydra.launcher.n_jobs=1"], 20)])
+def test_a_job_in_the_sweeps_own_process_sees_only_the_usable_card(monkeypatch, settings, job_count):
+    machine_with(monkeypatch, "new")
+    cards = [SimpleNamespace(name=f"sm{major}", major=major, minor=0) for major in (6, 9)]
+
+    @functools.cache  # CUDA reads the variable once, when it starts
+    def start_cuda():
+        return [cards[int(index)] for index in os.environ.get("CUDA_VISIBLE_DEVICES", "0,1").split(",")]
+
+    monkeypatch.setattr(torch.cuda, "device_count", lambda: 2)
+    monkeypatch.setattr(torch.cuda, "get_device_properties", lambda index: start_cuda()[index])
+    assert prepared("joblib", *settings, job_count=job_count).launcher.n_jobs == 1
+    with reserve_gpu():
+        assert start_cuda() == [cards[1]]
 
 
 @pytest.mark.parametrize(
