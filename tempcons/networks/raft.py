@@ -4,6 +4,7 @@ Source: Teed and Deng, "RAFT: Recurrent All-Pairs Field Transforms for Optical F
 """
 
 import copy
+import math
 from functools import lru_cache
 
 import numpy as np
@@ -21,6 +22,7 @@ from tempcons.networks.flow import FlowNetwork
 
 # The network computes flow for cells of 8 x 8 px; its correlation pyramid needs 16 cells on a side.
 CELL, MIN_SIDE = 8, 128
+FEATURE_BYTES = 300  # the memory for each pixel of a pair, besides the correlations
 
 # Standard deviations in px for :func:`refine_flow`: of each Lucas-Kanade step's window, and of the blur of the flow
 # after each step.
@@ -52,6 +54,15 @@ class RaftFlow(nn.Module, FlowNetwork):
         flow, hidden = self._update(self._prepare(torch.cat([a, b])))
         forward, backward = self._to_pixels(flow, hidden, a.shape[-2], a.shape[-1]).chunk(2)
         return forward, backward
+
+    def peak_bytes(self, height: int, width: int) -> int:
+        """Estimate the memory that one pair of this size in px needs without gradients.
+
+        In large images, nearly all of it holds the correlations of each cell with each other: in float32, for both
+        directions, and twice while they are scaled.
+        """
+        cells = math.ceil(height / CELL) * math.ceil(width / CELL)
+        return 4 * 2 * 2 * cells**2 + FEATURE_BYTES * height * width
 
     def _update(self, images: Tensor) -> tuple[Tensor, Tensor]:
         """Return the flow in cells (2B, 2, h, w) and the last hidden state, as in torchvision's ``RAFT.forward``.

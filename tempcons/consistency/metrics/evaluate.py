@@ -17,6 +17,7 @@ from torch import Tensor
 
 from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.runtime.threads import in_threads
+from tempcons.consistency.metrics.common_pairs import common_means
 from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, known_mean, safe_ratio
 from tempcons.consistency.metrics.quality import Distance, coarse_detail, sharpness
 from tempcons.consistency.stage_names import compared_videos
@@ -34,6 +35,7 @@ ERRORS = ("e_warp", "e_warp_lai2018")
 # Each metric that is relative to the direct edit, and the absolute one from which it is computed.
 RELATIVE = {"motion": "motion_px", "sharpness": "sharpness_abs", "coarse_detail": "coarse_detail_abs"}
 PER_FRAME = (*ERRORS, "e_long", "distance", *RELATIVE.values())
+OF_SECOND_FLOW = ("e_warp", "motion_px")  # a row has them as ``METRIC/FLOW``
 
 Pair = tuple[int, int]
 Value = float | None
@@ -117,7 +119,9 @@ class Evaluator:
         return [pair for pair in pairs if not any(min(pair) < cut <= max(pair) for cut in self.cuts)]
 
     def measure(self, frames: Frames, name: str = "video") -> VideoMetrics:
-        """Compute the absolute metrics of ``frames``; :meth:`VideoMetrics.relative_to` adds the relative ones.
+        """Compute the absolute metrics of ``frames``, on all pairs that its flow can follow.
+
+        To compare videos, apply :func:`on_common_pairs`, and then :meth:`VideoMetrics.relative_to`.
 
         All metrics are None if a frame is a single colour or the video is static. Such a video has the lowest possible
         warping error, and must not rank well.
@@ -136,8 +140,8 @@ class Evaluator:
         summary: dict[str, Any] = {key: known_mean(row.get(key) for row in rows) for key in PER_FRAME}
         summary["lpips"] = summary["distance"]  # stored files and users' scripts know LPIPS as "distance"
         summary["second_flow"] = {}
-        for rank, flow in enumerate(self.flows[1:], start=1):
-            means = {key: known_mean(row.pop(f"{key}/{rank}", None) for row in rows) for key in ("e_warp", "motion_px")}
+        for flow in self.flows[1:]:
+            means = {key: known_mean(row.get(f"{key}/{flow.name}") for row in rows) for key in OF_SECOND_FLOW}
             summary["second_flow"][flow.name] = means
         return VideoMetrics(summary, rows, problem)
 
@@ -152,7 +156,7 @@ class Evaluator:
 
     @torch.no_grad()
     def _measure_frame(self, frames: Frames, anchor: Tensor, device: torch.device, t: int) -> dict[str, Any]:
-        """Return a device's part of a row. The keys of an additional flow end with its rank, as in ``e_warp/1``."""
+        """Return a device's part of a row."""
         if t in self.skipped:
             return {"frame": t}
         image = frames.images([t]).to(device)
@@ -162,7 +166,7 @@ class Evaluator:
             following = frames.images([t + 1]).to(device)
             for rank, flow in flows.items():
                 pair = OwnFlow.estimate(flow, image, following, self.flow_size)
-                suffix = f"/{rank}" if rank else ""
+                suffix = f"/{flow.name}" if rank else ""
                 values |= {f"e_warp{suffix}": pair.e_warp, f"motion_px{suffix}": pair.motion_px}
             if 0 in flows and self.source is not None:
                 values["e_warp_lai2018"] = self._source_flow(self.source, (t, t + 1)).error(image, following)
@@ -197,6 +201,20 @@ class Evaluator:
             if len(self.source_flows) * height * width < KEPT_FLOW_PIXELS:
                 self.source_flows[key] = flow
         return flow
+
+
+def on_common_pairs(videos: Mapping[str, VideoMetrics], controls: Collection[str] = ()) -> dict[str, VideoMetrics]:
+    """Return the absolute metrics of videos of one clip as :func:`.common_means`. Each video's rows stay its own."""
+    rows = {name: video.per_frame for name, video in videos.items()}
+    means = common_means(rows, PER_FRAME, controls)
+    flows = {flow for video in videos.values() for flow in video.summary["second_flow"]}
+    by_flow = {flow: common_means(rows, OF_SECOND_FLOW, controls, f"/{flow}") for flow in flows}
+    compared = {}
+    for name, video in videos.items():
+        second_flow = {flow: by_flow[flow][name] for flow in video.summary["second_flow"]}
+        summary = means[name] | {"lpips": means[name]["distance"], "second_flow": second_flow}
+        compared[name] = replace(video, summary=summary)
+    return compared
 
 
 def blank_frames(frames: Frames) -> list[int]:

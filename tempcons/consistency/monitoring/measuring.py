@@ -1,7 +1,8 @@
 """Measures renderings of an edited video. Runs, :func:`tempcons.make_consistent` and validation all do it this way."""
 
 import logging
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import replace
 from functools import cached_property
 
 import numpy as np
@@ -9,8 +10,10 @@ import numpy as np
 from tempcons.base.frames import Frames, Positions
 from tempcons.base.runtime.progress import track
 from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.metrics.evaluate import Evaluator, VideoMetrics, blank_frames
+from tempcons.consistency.metrics.common_pairs import describe_left_out
+from tempcons.consistency.metrics.evaluate import Evaluator, VideoMetrics, blank_frames, on_common_pairs
 from tempcons.consistency.monitoring.validation import ValidationPairs
+from tempcons.consistency.stage_names import SOURCE
 from tempcons.errors import id_ranges
 from tempcons.networks.phase_networks import PhaseNetworks
 
@@ -54,16 +57,28 @@ class Measurements:
         """The absolute metrics of the direct edit."""
         return self._measure(self.evaluator.to(self.device), self.evaluator.direct, "direct")
 
-    def table(self, videos: Mapping[str, Frames]) -> dict[str, VideoMetrics]:
-        """Measure videos relative to the direct edit, with rows by frame id, and warn of what was left out."""
-        table = {}
+    def table(self, videos: Mapping[str, Frames], controls: Collection[str] = (SOURCE,)) -> dict[str, VideoMetrics]:
+        """Measure videos on the same pairs and relative to the direct edit, with rows by frame id.
+
+        A warning says what was left out.
+
+        Args:
+            controls: the videos that take no pairs from the others; see :func:`.common_means`.
+        """
         evaluator = self.evaluator.to(self.device).for_several_videos()
+        measured = {}
         for name, frames in track(videos.items(), "measuring", len(videos)):
-            metrics = self.direct if name == "direct" else self._measure(evaluator, frames, name)
-            rows = [row | {"frame": self.frame_ids[row["frame"]]} for row in metrics.per_frame]
-            table[name] = VideoMetrics(metrics.summary, rows, metrics.problem).relative_to(self.direct)
-            for note in omissions(name, table[name]):
-                log.warning("%s", note)
+            measured[name] = self.direct if name == "direct" else self._measure(evaluator, frames, name)
+        compared = on_common_pairs({"direct": self.direct} | measured, controls)
+        table = {}
+        notes = []
+        for name in videos:
+            rows = [row | {"frame": self.frame_ids[row["frame"]]} for row in compared[name].per_frame]
+            table[name] = replace(compared[name], per_frame=rows).relative_to(compared["direct"])
+            notes += omissions(name, table[name])
+        notes += describe_left_out({name: metrics.summary for name, metrics in table.items()})
+        for note in notes:
+            log.warning("%s", note)
         return table
 
     @cached_property
@@ -79,13 +94,8 @@ class Measurements:
 
 
 def omissions(name: str, metrics: VideoMetrics) -> list[str]:
-    """Return a sentence for each part of a video that couldn't be measured."""
+    """Return a sentence if a video, or some of its frames, couldn't be measured."""
     if metrics.problem:
         return [f"{name} can't be measured: {metrics.problem}"]
-    notes = []
-    if blank := [row["frame"] for row in metrics.per_frame if "sharpness_abs" not in row]:
-        notes.append(f"{name}: frames of a single colour are left out: {id_ranges(blank)}")
-    distant = [row["e_long"] for row in metrics.per_frame if "e_long" in row]
-    if lost := distant.count(None):
-        notes.append(f"{name}: e_long leaves out {lost} of {len(distant)} pairs, as the flow can't follow that far")
-    return notes
+    blank = [row["frame"] for row in metrics.per_frame if "sharpness_abs" not in row]
+    return [f"{name}: frames of a single colour are left out: {id_ranges(blank)}"] if blank else []

@@ -43,6 +43,7 @@ def metric_conditions(edited: EditedVideo, family: Family) -> dict[str, Any]:
         "visible": f"|f + b|^2 < {RELATIVE_THRESHOLD} (|f|^2 + |b|^2) + {ABSOLUTE_THRESHOLD_PX2} px^2",
         "e_warp_lai2018": f"Lai et al. 2018, along the source's flow; averaged over channels, [0, 1], {source_size} px",
         "long_range": f"the anchor and every {LONG_STEP}th frame",
+        "pairs": "the same for all videos; e_warp_pairs and e_long_pairs count them",
         **dict.fromkeys(("lpips", "distance"), f"{family.perceptual.name}, to the direct edit"),
         "code_distance": "how far phase 1 has moved the codes on average, in the unit of alpha",
         "drift": "LPIPS between the generator before and after phase 2, on codes near the clip's",

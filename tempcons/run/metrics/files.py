@@ -3,30 +3,52 @@
 import argparse
 import sys
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple
 
 import numpy as np
+import torch
 from scipy import stats
 
 from tempcons.base.cache import Cache, write_json
-from tempcons.base.frames import Frames
-from tempcons.consistency.metrics.evaluate import RELATIVE, Evaluator, VideoMetrics, blank_frames, check_same_clip
+from tempcons.base.frames import Frames, reduced_size
+from tempcons.base.runtime.free_memory import free_memory
+from tempcons.base.runtime.threads import AT_ONCE
+from tempcons.consistency.metrics.common_pairs import describe_left_out
+from tempcons.consistency.metrics.evaluate import (
+    RELATIVE,
+    Evaluator,
+    VideoMetrics,
+    blank_frames,
+    check_same_clip,
+    on_common_pairs,
+)
 from tempcons.consistency.metrics.quality import Distance
 from tempcons.consistency.metrics.warp_error import MIN_SIDE, named_flow
 from tempcons.consistency.monitoring.measuring import omissions
 from tempcons.errors import ConfigError, InputError, check_number, id_ranges
 from tempcons.networks.family import load_lpips
 from tempcons.networks.flow import FlowNetwork
+from tempcons.networks.raft import RaftFlow
 from tempcons.run.metrics.columns import write_per_frame
 from tempcons.run.metrics.table import COLUMNS, print_table
-from tempcons.video.clip import ClipConfig, read_clip
+from tempcons.video.clip import ClipConfig, open_clip, read_clip
 from tempcons.video.cuts import find_cuts
 from tempcons.video.signatures import common_area, cuts_from_signatures, signatures
 
 NO_REFERENCE_COLUMNS = tuple(RELATIVE.get(name, name) for name in COLUMNS if name != "lpips")
 MAX_STRETCH = 0.05  # the fraction by which an input's aspect ratio may differ from its video's
+SIZES = (1024, 512, 256, 128)  # the values of --size in px that a message may suggest
+
+
+class Measured(NamedTuple):
+    """The absolute metrics of a video and of its reference, each on its own pairs."""
+
+    video: VideoMetrics
+    reference: VideoMetrics | None
+    anchor: int
 
 
 def run(arguments: argparse.Namespace) -> None:
@@ -47,12 +69,21 @@ def run(arguments: argparse.Namespace) -> None:
     if arguments.out is not None:
         arguments.out.mkdir(parents=True, exist_ok=True)
     flows = [named_flow(name) for name in arguments.flow]
+    _check_memory(arguments.videos, flows, arguments.size)
     lpips = load_lpips() if arguments.reference else None
     names = [Path(video).name for video in arguments.videos]
     if len(set(names)) < count:
         names = [f"{position}: {name}" for position, name in enumerate(names, start=1)]
-    measured = {name: measure(arguments, position, flows, lpips) for position, name in enumerate(names)}
+    by_name: dict[str, VideoMetrics] = {}
+    clips = _group_by_clip(arguments)
+    for indices in clips:
+        by_name |= measure_clip(arguments, {names[index]: index for index in indices}, flows, lpips)
+    measured = {name: by_name[name] for name in names}
     rows = {name: metrics.summary for name, metrics in measured.items()}
+    has_lost_pairs = any(describe_left_out({name: row}) for name, row in rows.items())
+    if len(clips) > 1 and not (arguments.input or arguments.reference) and has_lost_pairs:
+        remedy = "to compare videos of one clip on the same pairs, give their --input or --reference"
+        print(f"each video is measured on its own pairs; {remedy}", file=sys.stderr)
     columns = list(COLUMNS if arguments.reference else NO_REFERENCE_COLUMNS)
     if not arguments.input:
         columns.remove("e_warp_lai2018")
@@ -64,10 +95,68 @@ def run(arguments: argparse.Namespace) -> None:
         write_per_frame(arguments.out / "per_frame.csv", measured)
 
 
+def _check_memory(videos: Sequence[str], flows: Sequence[FlowNetwork], size: int | None) -> None:
+    """Raise InputError if RAFT would run out of memory on a video."""
+    rafts = [flow for flow in flows if isinstance(flow, RaftFlow)]
+    if not rafts:
+        return
+    free = free_memory()
+    pairs_at_once = min(AT_ONCE, torch.get_num_threads())
+
+    def needed(frame_size: tuple[int, int], longest: int | None) -> int:
+        return pairs_at_once * rafts[0].peak_bytes(*reduced_size(frame_size, longest))
+
+    for video in videos:
+        frame_size = open_clip(ClipConfig(video)).frames.size
+        if (peak := needed(frame_size, size)) > free:
+            height, width = reduced_size(frame_size, size)
+            finding = (
+                f"RAFT needs {peak / 1e9:.1f} GB for {video} at {width}x{height}, and {free / 1e9:.1f} GB are free"
+            )
+            fitting = next((side for side in SIZES if needed(frame_size, side) <= free), SIZES[-1])
+            raise InputError("metrics", finding, f"reduce the frames with --size {fitting}")
+
+
+def _group_by_clip(arguments: argparse.Namespace) -> list[list[int]]:
+    """Return the indices of each clip's videos: those with the same input, or without inputs the same reference."""
+    shared = arguments.input or arguments.reference
+    clips: dict[Path | int, list[int]] = {}
+    for index in range(len(arguments.videos)):
+        clip = Path(shared[index]).resolve() if shared else index
+        clips.setdefault(clip, []).append(index)
+    return list(clips.values())
+
+
+def measure_clip(
+    arguments: argparse.Namespace, indices: Mapping[str, int], flows: list[FlowNetwork], lpips: Distance | None
+) -> dict[str, VideoMetrics]:
+    """Measure the videos of one clip on the same pairs. Without a reference, they have no relative metrics.
+
+    Args:
+        indices: each video's index in the arguments, by its name.
+    """
+    anchor = arguments.anchor
+    videos = {}
+    references = {}
+    for name, index in indices.items():
+        measured = measure(arguments, index, flows, lpips, anchor)
+        videos[name] = measured.video
+        if measured.reference is not None:
+            references[f"{name}/reference"] = measured.reference
+        if not measured.video.problem:
+            anchor = measured.anchor
+    compared = on_common_pairs(videos | references)
+    for name in videos:
+        videos[name] = compared[name].relative_to(compared[f"{name}/reference"]) if references else compared[name]
+    for note in describe_left_out({name: video.summary for name, video in videos.items()}):
+        print(f"{', '.join(videos)}: {note}", file=sys.stderr)
+    return videos
+
+
 def measure(
-    arguments: argparse.Namespace, index: int, flows: list[FlowNetwork], lpips: Distance | None
-) -> VideoMetrics:
-    """Measure one clip. Without a reference, the relative metrics and the distance are None."""
+    arguments: argparse.Namespace, index: int, flows: list[FlowNetwork], lpips: Distance | None, anchor: int | None
+) -> Measured:
+    """Measure one video. Without an anchor, it takes the middle one of the frames that aren't blank."""
     with tempfile.TemporaryDirectory(prefix="tempcons-metrics-", ignore_cleanup_errors=True) as scratch:
         cache = Cache(Path(scratch))
         frames = _read_frames(arguments.videos[index], cache) if arguments.videos else None
@@ -86,11 +175,13 @@ def measure(
             cuts = _find_cuts(source or direct or frames, kept, name, may_flicker=source is None)
         elif outside := [cut for cut in cuts if not 0 < cut < len(frames)]:
             raise InputError("metrics", f"--cuts {outside[0]} is not within {name}", f"use 1 to {len(frames) - 1}")
+        if anchor is None:
+            anchor = kept[(len(kept) - 1) // 2]
         evaluator = Evaluator(
             direct or frames,
             flows,
             lpips,
-            anchor=kept[(len(kept) - 1) // 2] if arguments.anchor is None else arguments.anchor,
+            anchor=anchor,
             cuts=cuts,
             flow_size=arguments.size,
             source=source,
@@ -101,9 +192,10 @@ def measure(
         for note in omissions(name, metrics):
             print(note, file=sys.stderr)
         if direct is None:
-            return metrics
+            return Measured(metrics, None, anchor)
         # The relative metrics need only the reference's detail, and its motion along the main flow.
-        return metrics.relative_to(replace(evaluator, flows=flows[:1], anchor=None, source=None).measure(direct))
+        reference = replace(evaluator, flows=flows[:1], anchor=None, source=None).measure(direct)
+        return Measured(metrics, reference, anchor)
 
 
 def _check_input(frames: Frames, source: Frames, name: str, source_name: str) -> None:

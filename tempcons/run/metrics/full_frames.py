@@ -2,12 +2,14 @@
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Any
 
 import cv2
 import numpy as np
 import torch
 
 from tempcons.base.frames import reduced_size, to_images
+from tempcons.consistency.metrics.common_pairs import common_means
 from tempcons.consistency.metrics.evaluate import ERRORS, LONG_STEP
 from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, known_mean, safe_ratio
 from tempcons.consistency.metrics.quality import coarse_detail, sharpness
@@ -16,6 +18,7 @@ from tempcons.networks.flow import FlowNetwork
 FACE_FRACTION = 0.7  # side of the face box, relative to the side of the crop
 MAX_FLOW_PX = 256  # the face is downscaled to at most this size for the warping error
 DETAIL = {"sharpness": sharpness, "coarse_detail": coarse_detail}
+MEASURED = (*ERRORS, "e_long", *DETAIL)
 
 Box = tuple[slice, slice]
 Metrics = dict[str, float | None]
@@ -44,7 +47,7 @@ class FaceMetrics:
 
     def __post_init__(self) -> None:
         self.source_flows: dict[int, SourceFlow] = {} if self.source is None else self.source.source_flows
-        self.values: dict[str, list[float]] = {name: [] for name in (*ERRORS, "e_long", *DETAIL)}
+        self.rows: list[dict[str, Any]] = []  # one for each frame with a face
 
     def watch(self, frames: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
         """Measure (H, W, 3) uint8 frames and yield them, so that the same pass can also write them."""
@@ -54,6 +57,7 @@ class FaceMetrics:
             if t in self.cuts:
                 previous = first_face = None
             if face is not None:
+                self.rows.append({"frame": t})
                 image = to_images(frame[face])
                 self._add(**{name: measure(image) for name, measure in DETAIL.items()})
                 if previous is not None and t % self.stride == 0:
@@ -77,11 +81,18 @@ class FaceMetrics:
 
     def _add(self, **values: torch.Tensor) -> None:
         for name, value in values.items():
-            self.values[name].append(value.item())
+            self.rows[-1][name] = known_mean([value.item()])
 
     def compute(self) -> Metrics:
-        """Return the absolute metrics; None for what wasn't measured."""
-        return {name: known_mean(values) for name, values in self.values.items()}
+        """Return the absolute metrics of this video alone; None for what wasn't measured."""
+        return {name: known_mean(row.get(name) for row in self.rows) for name in MEASURED}
+
+
+def compare_faces(videos: Mapping[str, FaceMetrics]) -> dict[str, Metrics]:
+    """Return the metrics of watched videos on their common pairs, and :func:`relative_to_source`."""
+    blank = [name for name, video in videos.items() if not video.compute()["sharpness"]]
+    rows = {name: video.rows for name, video in videos.items()}
+    return relative_to_source(common_means(rows, MEASURED, controls=blank))
 
 
 def face_box(quad: np.ndarray, size: tuple[int, int]) -> Box | None:

@@ -14,7 +14,7 @@ from tempcons.base.runtime.streams import prefetch
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
 from tempcons.run.metrics.delivered import FaceScorer
-from tempcons.run.metrics.full_frames import FaceMetrics, Metrics, face_box, relative_to_source
+from tempcons.run.metrics.full_frames import FaceMetrics, Metrics, compare_faces, face_box
 from tempcons.run.report.page import write_preview
 from tempcons.run.report.report import StepResults
 from tempcons.video.clip_frames import Clip
@@ -75,7 +75,7 @@ def compare_full_frames(
 
     def make(folder: Path) -> dict[str, Metrics]:
         family.to_device()
-        absolute = {}
+        watched = {}
         scorer = FaceScorer(geometry)
         source = None
         for name, frames in videos.items():
@@ -84,13 +84,13 @@ def compare_full_frames(
             measured = track(metrics.watch(prefetch(frames)), f"measuring full frames, {name}", len(crops))
             with_face = (frame for frame, crop in zip(measured, crops, strict=True) if crop is not None)
             write_preview(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)
-            absolute[name] = metrics.compute()
+            watched[name] = metrics
         scores = scorer.compute()
         rows = [
             pd.DataFrame({"video": name, "frame_id": aligned.frame_ids, **scores[name].per_frame}) for name in scores
         ]
         pd.concat(rows).to_csv(folder / PER_FRAME, index=False)
-        return {name: metrics | scores[name].summary for name, metrics in relative_to_source(absolute).items()}
+        return {name: metrics | scores[name].summary for name, metrics in compare_faces(watched).items()}
 
     key = {"clip": clip, "geometry": geometry, **depends, **family.cache_key("measuring_flow")}
     folder = context.cache.get("full_frames", key | {"stride": stride}, make)

@@ -18,6 +18,7 @@ from tempcons.base.cache import write_json
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.machine import environment
 from tempcons.consistency.edited_video import Rendering
+from tempcons.consistency.metrics.common_pairs import describe_left_out
 from tempcons.consistency.metrics.evaluate import VideoMetrics, by_logged_key, logged_metrics, with_reduction
 from tempcons.consistency.monitoring.mask_images import PairMasks, load_masks
 from tempcons.consistency.settings import PHASE_NAMES, PLAN, USED
@@ -220,7 +221,9 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
         are_faces=run.are_faces,
         full=[Video.read(path, title=FULL_TITLES.get(path.stem, "")) for path in run.full],
         full_table=table(run.face, FULL_COLUMNS, "source") if run.full else {},
+        full_notes=describe_left_out(run.face),
         metrics_table=table(run.summaries, columns_of(run.summaries), "direct"),
+        metrics_notes=describe_left_out(run.summaries),
         summary=summary_table(run.summaries, run.inversion),
         gain=describe_gain(run.summaries),
         reconstruction=run.reconstruction,

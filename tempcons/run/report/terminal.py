@@ -1,5 +1,6 @@
 """The last screen of a run."""
 
+from tempcons.consistency.metrics.common_pairs import describe_left_out
 from tempcons.consistency.stage_names import MOVED
 from tempcons.run.metrics.columns import columns_of
 from tempcons.run.metrics.identity import IDENTITY
@@ -15,6 +16,8 @@ def print_metrics(run: Run) -> None:
     is_whole_table = has_extras or "lpips" not in run.result
     if is_whole_table:
         print_table(run.title, rows, columns_of(rows), baseline="direct")
+        for note in describe_left_out(rows):
+            print(f"{note}.")
     else:
         title = f"{run.title}: flicker (warping errors in 1e-4, lower is better) and its cost"
         print_cells(title, summary_table(rows, run.inversion))

@@ -18,6 +18,7 @@ from tempcons.editing.inversion.methods import inversion_name
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
+from tempcons.run.baselines.control_names import CONTROLS
 from tempcons.run.baselines.controls import controls
 from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.config import Config
@@ -77,7 +78,8 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
     measured = {**videos, **baselines}
     measured |= _controls(whole, indices, config, context)
     measured[SOURCE] = edited.aligned
-    metrics = measurements.table(measured)
+    # The gain of the phases is measured against the warped direct edit, so its pairs count as the result's do.
+    metrics = measurements.table(measured, controls=set(CONTROLS) - {WARP})
     if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on reference frames
         metrics = with_kept_motion(metrics, measured, geometry, evaluator.neighbours, edited.aligned, context.cache)
     _add_changes_of_phases(metrics, whole, edited, config, context)

@@ -10,6 +10,7 @@ import pandas as pd
 from tempcons.base.arrays import resized
 from tempcons.base.cache import Cache, write_json
 from tempcons.base.cache.code_hash import hash_code
+from tempcons.consistency.metrics.common_pairs import describe_left_out
 from tempcons.errors import InputError
 from tempcons.faces.align import crops_of, track_face
 from tempcons.networks.context import Context
@@ -85,10 +86,13 @@ def run(config: Config, paths: Mapping[str, str], folder: Path) -> dict[str, Met
         scores = identity.identity_scores(crops, crops[SOURCE], aligned.scenes, network, device)
         metrics = {name: row | scores[name] for name, row in metrics.items()}
     columns = [*FULL_COLUMNS, *(identity.IDENTITY if has_identity else ())]
-    write_report(folder, dict(zip(matched.videos, copies, strict=True)), metrics, columns, matched.notes)
+    left_out = describe_left_out(metrics)
+    write_report(folder, dict(zip(matched.videos, copies, strict=True)), metrics, columns, matched.notes + left_out)
     measured = replace(config, metrics=replace(config.metrics, identity=has_identity))
     write_json(folder / "manifest.json", {**provenance(measured, matched.source, context), "videos": dict(paths)})
     print_table(f"the face in {len(geometry)} frames", metrics, columns, baseline=SOURCE)
+    for note in left_out:
+        print(f"{note}.")
     if not has_identity:
         print("Identity is not measured: metrics.identity=true downloads its network (110 MB)")
     return metrics
