@@ -9,6 +9,7 @@ from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.cli import suggest_setting
 from tempcons.base.settings.components import TARGET, Component, components_in
 from tempcons.base.settings.files import read_settings
+from tempcons.base.settings.flow_choice import chosen_flow
 from tempcons.base.settings.folders import CONF, make_importable
 from tempcons.base.settings.migration import migrate
 from tempcons.base.settings.old_names import TARGETS
@@ -37,10 +38,9 @@ def resolve_settings(
             raise ConfigError("config", f"no {group} named {entries!r}", hint)
         if TARGET in entries:
             raise ConfigError("config", f"{group}.{TARGET} has no name", f"nest it, as in {group}.NAME.{TARGET}")
-    if flow := composed.pop("flow", None):  # the group replaces the family's network, without merging its arguments
-        own = composed["family"]["flow"]
-        typed = {name: own[name] for name in flow if f"family.flow.{name}" in origin.typed_settings}
-        composed["family"]["flow"] = {"size": own.get("size")} | flow | typed
+    flow = composed.pop("flow", None)
+    if isinstance(of_family := composed["family"].get("flow"), dict):  # otherwise the family's check reports it
+        composed["family"]["flow"] = chosen_flow(of_family, flow, origin)
     make_importable((component.target for component in components_in(composed)), origin.folders)
     return raw | {"family": raw["family"] | {"recipes": composed["family"].get("recipes", {})}}, composed
 

@@ -41,6 +41,8 @@ SIGNATURE_KEYS = {
 RESTYLE_TYPES = {"BackboneEncoder": RESTYLE_PSP, "ProgressiveBackboneEncoder": RESTYLE_E4E}
 # Where training scripts keep the generator. Its moving average comes first, because it renders better.
 GENERATOR_KEYS = ("g_ema", "G_ema", "generator_ema", "generator", "G", "g", "netG", "model", "model_state_dict")
+NETWORK_KEYS = (*GENERATOR_KEYS, "params")  # where they keep any network
+RAFT_KINDS = (RAFT, AUTHORS_RAFT_SMALL, AUTHORS_RAFT_LARGE)
 
 
 @dataclass(frozen=True)
@@ -85,17 +87,17 @@ def recognise(root: Any) -> Checkpoint:
         if not any(key.startswith(("encoder.", "mapper.")) for key in state) and (generator := _find_generator(state)):
             return recognise({"g_ema": generator, "latent_avg": mean})
         options = (options.state if isinstance(options, Placeholder) else options) or {}
-        network = with_prefix(state, "encoder.") or with_prefix(state, "mapper.") or state
+        network = with_prefix(state, "encoder.") or with_prefix(state, "mapper.") or _find_raft(state) or state
         kind = RESTYLE_TYPES.get(options.get("encoder_type", "")) or _detect_kind(network)
         return Checkpoint(kind, network, with_prefix(state, "decoder."), mean, options)
-    network = next((root[key] for key in GENERATOR_KEYS if root.get(key) is not None), root)
+    network = next((root[key] for key in NETWORK_KEYS if root.get(key) is not None and not is_array(root[key])), root)
     if isinstance(network, Placeholder):
         state = module_state(network)
         options = network.args[0]["state"].get("_init_kwargs", {})
     else:
         state = tensors({key: value for key, value in network.items() if key != "latent_avg"})
         options = {}
-        state = _find_generator(state) or state
+        state = _find_generator(state) or _find_raft(state) or state
     if "synthesis.b4.const" in state:
         mean = state.get("mapping.w_avg", mean)
         state = from_nvidia(state)
@@ -119,6 +121,19 @@ def _find_generator(state: State) -> State:
     return next(
         (part for part in candidates if part.keys() & {"conv1.conv.modulation.weight", "synthesis.b4.const"}), {}
     )
+
+
+def _find_raft(state: State) -> State:
+    """Return the RAFT in a state dict, where it may be a submodule of any name; empty if there is none.
+
+    Raises:
+        WeightsError: there are several.
+    """
+    signatures = [key for key, kind in SIGNATURE_KEYS.items() if kind in RAFT_KINDS]
+    prefixes = [key.removesuffix(signature) for key in state for signature in signatures if key.endswith(signature)]
+    if len(prefixes) > 1:
+        raise WeightsError("weights", f"several RAFT networks ({', '.join(prefixes)})", "save the state dict of one")
+    return with_prefix(state, prefixes[0]) if prefixes else {}
 
 
 def _detect_kind(state: State) -> str:

@@ -189,7 +189,11 @@ def load_raft(path: Path) -> RAFT:
     """Load RAFT, large or small, from a file of torchvision or of RAFT's authors."""
     from torchvision.models.optical_flow import raft_large, raft_small
 
-    with open_checkpoint(path, layouts.RAFT, layouts.AUTHORS_RAFT_SMALL, layouts.AUTHORS_RAFT_LARGE) as contents:
+    with open_checkpoint(path, *layouts.RAFT_KINDS) as contents:
+        for name, tensor in contents.state.items():
+            if not tensor.isfinite().all():
+                remedy = "its training may have diverged; choose an earlier checkpoint"
+                raise WeightsError("weights", f"{name} has numbers that are not finite", remedy)
         state = contents.state if contents.kind == layouts.RAFT else to_torchvision(contents.state)
         is_large = "mask_predictor.conv.weight" in state
         return load_into((raft_large if is_large else raft_small)(weights=None), state)

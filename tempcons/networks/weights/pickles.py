@@ -24,6 +24,9 @@ ZIP, OLD_FORMAT = b"PK", b"\x80\x02\x8a\x0a\x6c\xfc\x9c\x46\xf9\x20\x6a\xa8\x50\
 # More pickle opcodes than any weights file needs.
 MAX_OPCODES = 1 << 18
 RESAVE_HINT = "save only the tensors, with torch.save(network.state_dict(), PATH), or as .safetensors, .npy or .npz"
+CHECKPOINT_SUFFIXES = (".pt", ".pth", ".ckpt", ".safetensors")
+# The files of the models.zip of RAFT's authors that are published as our two networks.
+RAFT_FILES = {"raft-things.pth": "RAFT-large", "raft-small.pth": "RAFT-small"}
 
 
 class Placeholder:
@@ -124,7 +127,12 @@ def _check_archive(path: Path) -> None:
     """Raise WeightsError unless torch.save wrote a zip archive, which unpacks to no more than its size."""
     with zipfile.ZipFile(path) as archive:
         names = {name.partition("/")[2] for name in archive.namelist()}
+        checkpoints = [name for name in archive.namelist() if name.endswith(CHECKPOINT_SUFFIXES)]
         unpacked_size = sum(member.file_size for member in archive.infolist())
+    if checkpoints and "data.pkl" not in names:
+        known = [f"{name} for {kind}" for file, kind in RAFT_FILES.items() for name in checkpoints if file in name]
+        choice = ", or ".join(known) or f"one of its files, such as {checkpoints[0]}"
+        raise WeightsError("weights", "a zip archive of checkpoints", f"unpack it, and give {choice}")
     if "data.pkl" not in names or "constants.pkl" in names or unpacked_size > path.stat().st_size:
         raise WeightsError("weights", "an archive that torch.save did not write", RESAVE_HINT)
 

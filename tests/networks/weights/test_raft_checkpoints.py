@@ -1,13 +1,16 @@
 """The checkpoints of RAFT's authors: wherever a flow is named, and with their real weights if those are at hand."""
 
 import math
+import zipfile
 from pathlib import Path
 
+import numpy as np
 import pytest
 import torch
 from command_line import exit_code
 from composed import parsed
 from oracle_state import manifest, manifest_state
+from PIL import Image
 from tiny import ROOT, gradient, same_state, tiny_codes, tiny_generator
 from torchvision.models.optical_flow import raft_small
 
@@ -19,6 +22,7 @@ from tempcons.networks.family import load_flow
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.fetch import fetch
 from tempcons.networks.weights.load import load_raft
+from tempcons.run.metrics import files
 
 PUBLISHED = ROOT.parent / "shared" / "data" / "weights" / "raft-small.pth"
 
@@ -42,6 +46,90 @@ def test_each_tensor_gets_its_name_in_torchvision(tmp_path, size):
     state = save_checkpoint(tmp_path / "raft.pth", size)
     names = manifest("raft_key_mapping")["sizes"][size]["map"]
     assert same_state(load_raft(tmp_path / "raft.pth"), {new: state[old] for old, new in names.items()})
+
+
+def prefixed(prefix: str, state: dict[str, torch.Tensor]) -> dict[str, torch.Tensor]:
+    return {prefix + name: tensor for name, tensor in state.items()}
+
+
+def test_the_forms_of_other_training_scripts_load(tmp_path):
+    path = tmp_path / "raft.ckpt"
+    authors = save_checkpoint(path)
+    vision = load_raft(path).state_dict()
+    forms = [
+        {"state_dict": prefixed("model.", vision), "epoch": 1, "hyper_parameters": {}},
+        {"state_dict": prefixed("raft.", authors) | {"loss.weight": torch.ones(1)}, "epoch": 1},
+        {"params": authors},
+        prefixed("flow.module.", authors),
+    ]
+    for form in forms:
+        torch.save(form, path)
+        assert same_state(load_raft(path), vision)
+    torch.save({"state_dict": prefixed("student.", vision) | prefixed("teacher.", vision)}, path)
+    with pytest.raises(WeightsError, match=r"several RAFT networks \(student\., teacher\.\)"):
+        load_raft(path)
+
+
+def test_the_authors_archive_names_the_files_to_take(tmp_path):
+    with zipfile.ZipFile(tmp_path / "models.zip", "w") as archive:
+        for name in ("chairs", "kitti", "sintel", "small", "things"):
+            archive.writestr(f"models/raft-{name}.pth", b"")
+    remedy = "unpack it, and give models/raft-things.pth for RAFT-large, or models/raft-small.pth for RAFT-small"
+    with pytest.raises(WeightsError, match=remedy):
+        load_raft(tmp_path / "models.zip")
+
+
+def write_frames(folder: Path, height: int, width: int) -> str:
+    folder.mkdir()
+    for t in range(2):
+        Image.fromarray(np.full((height, width, 3), t, np.uint8)).save(folder / f"{t}.png")
+    return str(folder)
+
+
+def test_weights_that_are_not_finite_are_refused(tmp_path, capsys):
+    state = save_checkpoint(tmp_path / "raft.pth")
+    state["update_block.flow_head.conv2.bias"][0] = math.nan
+    torch.save(state, tmp_path / "raft.pth")
+    assert exit_code(metrics.main, [write_frames(tmp_path / "a", 16, 16), "--flow", f"{tmp_path}/raft.pth"]) == 1
+    assert "raft.pth: update_block.flow_head.conv2.bias has numbers that are not finite" in capsys.readouterr().err
+
+
+def test_frames_that_dont_fit_the_memory_are_refused_before_any_video_is_measured(tmp_path, capsys, monkeypatch):
+    monkeypatch.setattr(files, "free_memory", lambda: 6 * 10**9)
+    arguments = [
+        write_frames(tmp_path / "small", 16, 16),
+        write_frames(tmp_path / "large", 1080, 1920),
+        "--flow",
+        "raft",
+    ]
+    assert exit_code(metrics.main, arguments) == 1
+    [line] = capsys.readouterr().err.splitlines()  # a blank video that is measured gets a line too
+    assert "large at 1920x1080, and 6.0 GB are free" in line
+    assert exit_code(metrics.main, [*arguments, *line[line.index("--size") :].split()]) == 0
+
+
+@pytest.mark.parametrize(
+    ("settings", "updates"),
+    [
+        ("", 2),
+        ("family.flow.weights=raft-small", 12),
+        ("family.flow.weights=raft-small family.flow.updates=2", 2),
+        ("flow=raft_large", 12),
+        ("flow=raft_large family.flow.updates=5", 5),
+        ("family=ffhq family.flow.weights=raft-small", 20),
+        ("family=ffhq flow=raft_large", 20),
+        ("family=ffhq flow=raft_large flow.updates=12", 12),
+    ],
+)
+def test_the_updates_suit_the_weights_unless_they_are_typed(settings, updates):
+    assert parsed(*settings.split()).family.flow.network.values["updates"] == updates
+
+
+def test_weights_that_the_chosen_flow_doesnt_take_get_a_warning(caplog):
+    parsed("flow=dis", "family.flow.size=64")
+    assert not caplog.records
+    assert not parsed("flow=dis", "family.flow.weights=mine.pth").family.flow.weights
+    assert "family.flow.weights has no effect" in caplog.text
 
 
 @pytest.mark.parametrize(
