@@ -8,6 +8,7 @@ from .api import (
     edit as edit,
     frame as frame,
     paint as paint,
+    run_pipeline as run_pipeline,
     steady as steady,
 )
 from .compositing.filter_file import save_filter as save_filter
@@ -38,7 +39,6 @@ from .networks.flow import DISFlow as DISFlow, FarnebackFlow as FarnebackFlow, F
 from .networks.render import render_frames as render_frames
 from .networks.weights.flow import pretrained_raft as pretrained_raft
 from .run.baselines.interface import Baseline as Baseline
-from .run.pipeline import run_pipeline as run_pipeline
 from .run.sweep.page import draw_pareto as draw_pareto, write_sweep_page as write_sweep_page
 from .run.sweep.results import read_jobs as read_jobs, read_metrics as read_metrics
 from .tools.filters.catalogue import find_filter as find_filter

@@ -81,7 +81,6 @@ def edit(
     from tempcons.base.settings.cli import compose_overrides, without_directory_flags
     from tempcons.base.settings.origin import Origin
     from tempcons.base.settings.saved_run import save_run
-    from tempcons.run import pipeline
     from tempcons.run.arguments import expand_arguments
     from tempcons.run.config import parse
     from tempcons.run.stages.job import claim_for_run
@@ -93,7 +92,7 @@ def edit(
     with collect_reused() as reused, claim_for_run(config, output_folder) as claim:
         if claim:
             claim.reserve(*SETTINGS)
-        metrics = pipeline.run_pipeline(config, output_folder)
+        metrics = run_pipeline(config, output_folder)
         if claim:
             save_run(output_folder, composed, overrides)
         written = claim.files if claim else set()
@@ -273,6 +272,32 @@ def compose(*settings: str) -> Config:
 
     overrides = expand_arguments(settings)
     return parse(compose_overrides(overrides), Origin.of_overrides(overrides))
+
+
+def run_pipeline(config: Config, folder: str | Path) -> dict[str, float]:
+    """Run the stages that ``config`` selects, reusing cached ones, and write the outputs to ``folder``.
+
+    They replace an earlier run in that folder. If this run fails before it has a video, the earlier one stays.
+
+    Returns:
+        The result's metrics, such as "e_warp", and the last value of every other key that the run logged, such as
+        "direct/e_warp" and "val/lpips". Empty for a photo, a draft or a dry run.
+
+    Raises:
+        TempconsError: invalid input or settings.
+        NotCachedError: a dry run reached a stage that isn't cached.
+        KeyboardInterrupt: the run was stopped. Finished stages and the last checkpoint stay in the cache.
+
+    Example:
+        >>> import tempcons
+        >>> tempcons.run_pipeline(tempcons.compose("edit=nada_sketch"), "outputs/sketch")  # doctest: +SKIP
+    """
+    from tempcons.run import pipeline
+    from tempcons.run.record import recorded
+
+    folder = Path(folder).expanduser()
+    with recorded(folder, config.composed, config.origin):
+        return pipeline.run_pipeline(config, folder)
 
 
 def setting(name: str, path: str | Path) -> str:

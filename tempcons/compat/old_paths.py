@@ -208,7 +208,7 @@ RENAMED = {
     "run.sweep.results": {
         "count": "count_states",
         "describe": "describe_job",
-        "planned": "run.sweep.study.planned_jobs",
+        "planned": "run.sweep.selection.planned_jobs",
     },
     "tools.keyframes.keyframe": {"Patch": "FramePatch"},
 }
@@ -228,7 +228,7 @@ RELOCATED = (
     ("run.metrics.table", "run.metrics.columns", "columns_of write_per_frame"),
     ("run.preflight", "networks.device", "explain_memory"),
     ("run.sweep.names", "base.settings.hydra_internals", "expand_jobs"),
-    ("run.sweep.results", "run.sweep.study", "planned_jobs"),
+    ("run.sweep.results", "run.sweep.selection", "planned_jobs"),
     ("tools.keyframes.matching", "tools.registration", "align"),
 )
 for _module, _new, _names in RELOCATED:

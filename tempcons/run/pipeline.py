@@ -27,23 +27,7 @@ from tempcons.run.stages.reference_frames import direct_edit, reference_indices
 
 
 def run_pipeline(config: Config, folder: str | Path) -> dict[str, float]:
-    """Run the stages that ``config`` selects, reusing cached ones, and write the outputs to ``folder``.
-
-    They replace an earlier run in that folder. If this run fails before it has a video, the earlier one stays.
-
-    Returns:
-        The result's metrics, such as "e_warp", and the last value of every other key that the run logged, such as
-        "direct/e_warp" and "val/lpips". Empty for a photo, a draft or a dry run.
-
-    Raises:
-        TempconsError: invalid input or settings.
-        NotCachedError: a dry run reached a stage that isn't cached.
-        KeyboardInterrupt: the run was stopped. Finished stages and the last checkpoint stay in the cache.
-
-    Example:
-        >>> import tempcons
-        >>> tempcons.run_pipeline(tempcons.compose("edit=nada_sketch"), "outputs/sketch")  # doctest: +SKIP
-    """
+    """Run the stages that ``config`` selects. :func:`tempcons.run_pipeline` documents this, and records the run."""
     folder = Path(folder).expanduser()
     downloads = without_downloads(config) if config.dry_run else nullcontext()
     with (

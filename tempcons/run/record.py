@@ -23,6 +23,8 @@ from typing import Any
 from tempcons.base.cache import hash_file_once, hash_named_files, make_key, write_json
 from tempcons.base.cache.code_hash import hash_target
 from tempcons.base.cache.installation import installation_key
+from tempcons.base.runtime.loaded_code import ipython_shell
+from tempcons.base.runtime.run_files import MANIFEST, RECORD
 from tempcons.base.settings.argument import is_within
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import components_in
@@ -35,7 +37,6 @@ from tempcons.errors import InputError
 from tempcons.networks.training.settings import has_usable_gpu
 from tempcons.run.nested_settings import flattened
 
-RECORD = "record.json"
 FORMAT = 1
 # Groups of settings that don't affect results.
 NOT_IN_KEY = ("hydra", "logger", "output", "sweep")
@@ -98,7 +99,7 @@ def _automatic_choices(values: Mapping[str, Any]) -> dict[str, Any]:
 
 def used_settings(run: Path) -> dict[str, Any]:
     """Return the settings in a run's manifest, which include what the run has chosen; InputError if it is damaged."""
-    return read_json(run / "manifest.json", {}).get("settings", {})
+    return read_json(run / MANIFEST, {}).get("settings", {})
 
 
 def read_json(path: Path, default: Any) -> Any:
@@ -126,12 +127,17 @@ def input_contents(settings: Mapping[str, Any]) -> dict[str, str]:
 
 
 def clip_content(path: str) -> str | None:
-    """Return a clip's digest as in :func:`input_contents`; None if there is no such file."""
+    """Return a clip's digest as in :func:`input_contents`; None for the demo clip, or if there is no such file."""
     return input_contents({"clip": {"path": path}}).get(CLIP)
 
 
 def _hash_inputs(name: str, value: Any) -> Any:
     """Return the SHA-256 of each file that a setting names. Those in a folder have their names too."""
+    if name == CLIP:
+        from tempcons.video.clip import DEMO  # loads the video libraries
+
+        if value == DEMO:  # a file of that name isn't read
+            return []
     if name in STACKS:
         items = map(str, value if isinstance(value, list) else [value])
         parts = (part for item in items for part in (item, *re.split("[+@]", item)))
@@ -149,6 +155,8 @@ def code_digests(settings: Mapping[str, Any], catalogue: Catalogue, with_edits: 
     Args:
         with_edits: include the files of all edits, because a stack only names them.
     """
+    if ipython_shell():  # %autoreload may have loaded an edited file
+        _package_digest.cache_clear()
     digests = {"tempcons": _package_digest()}
     masks = [pigment.mask for effect in effect_table().effects.values() for pigment in effect.pigments]
     digests["effects"] = make_key("effects", {"files": hash_named_files([os.environ.get(OWN_FILE_VARIABLE), masks])})

@@ -29,7 +29,7 @@ from tempcons.run.sweep.repeat import repeat_arguments
 
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::DeprecationWarning")]
 
-STORED = ROOT.parent / "shared" / "stored" / "20c94c1" / "sweep"
+STORED = ROOT / "tests" / "stored" / "20c94c1" / "sweep"
 COMMANDS = """
     edit=nada_sketch phase=both
     phase=stitch
@@ -116,7 +116,6 @@ def test_a_run_that_named_pivotal_tuning_repeats_the_method_that_ran(tmp_path, m
     assert isinstance(tempcons.compose(*repeat_arguments(tmp_path, [])).inversion, method)
 
 
-@pytest.mark.skipif(not STORED.exists(), reason="no stored sweep")
 @pytest.mark.parametrize("command", ["status", "table --csv", "summary", "paper --table 2", "pareto", "report"])
 def test_a_stored_sweep_opens(command, tmp_path, capsys, monkeypatch):
     monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)  # it takes seconds
@@ -128,7 +127,6 @@ def test_a_stored_sweep_opens(command, tmp_path, capsys, monkeypatch):
     assert shown.out
 
 
-@pytest.mark.skipif(not STORED.exists(), reason="no stored sweep")
 def test_a_table_is_written_in_all_formats(tmp_path, capsys):
     main(["paper", str(STORED), "--table", "2", "--out", str(tmp_path / "results")])
     names = [Path(line).name for line in capsys.readouterr().out.splitlines()]

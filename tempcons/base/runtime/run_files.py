@@ -35,8 +35,9 @@ REPORT = (
 SETTINGS = ("config/config.yaml", "config/hydra.yaml", "config/overrides.yaml")
 LOG = "train.log"
 RECORD = "record.json"
+LAUNCHES = "launches.json"
 BY_PRODUCTS = (*SETTINGS, LOG, RECORD, "config/*.pickle", "phase[12]/**", "wandb/**", ".*.partial.*")
-JOB_STATE = ("status.json", "done.json", "failed.json", "launches.json", "wandb_run.json")
+JOB_STATE = ("status.json", "done.json", "failed.json", LAUNCHES, "wandb_run.json")
 LOGGERS = ("csv/metrics.csv", "csv/hparams.yaml", "tensorboard/events.out.tfevents.*", "tensorboard/hparams.yaml")
 
 

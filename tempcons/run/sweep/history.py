@@ -10,11 +10,12 @@ from pathlib import Path
 from filelock import FileLock
 
 from tempcons.base.cache import write_json
+from tempcons.base.runtime.run_files import LAUNCHES
 from tempcons.base.settings.argument import Argument
 from tempcons.base.settings.quoting import CLIP, override_values
 from tempcons.run.record import affects_result, clip_content, now, read_json
 
-COMMANDS, LAUNCHES = "commands.json", "launches.json"
+COMMANDS = "commands.json"
 
 Row = frozenset[tuple[str, str]]  # the typed settings that the jobs of one row of a table have in common
 

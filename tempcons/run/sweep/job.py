@@ -14,6 +14,7 @@ from omegaconf import DictConfig, OmegaConf
 from tempcons.base.cache import make_key, write_json
 from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.exit_codes import explain_unwritable
+from tempcons.base.runtime.run_files import RECORD
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.old_names import ENDS
@@ -23,7 +24,7 @@ from tempcons.errors import MissingWeightsError, TempconsError, describe_error, 
 from tempcons.networks.training.job_log import begin_attempt
 from tempcons.networks.training.logger_settings import log_destinations
 from tempcons.networks.weights.registry import why_unavailable
-from tempcons.run.record import RECORD, code_digests, recorded
+from tempcons.run.record import code_digests, recorded
 from tempcons.run.sweep.gpu import reserve_gpu
 from tempcons.run.sweep.history import note_launch
 from tempcons.run.sweep.launchers import check_devices

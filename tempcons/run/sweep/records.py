@@ -3,19 +3,21 @@
 import json
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from tempcons.base.runtime.run_files import RECORD
 from tempcons.base.settings.origin import COMMAND_LINE
 from tempcons.base.settings.quoting import CLIP, FILES
 from tempcons.base.settings.saved_run import SavedRun, load_saved_run
 from tempcons.errors import InputError, TempconsError
 from tempcons.run.nested_settings import flattened, format_value
-from tempcons.run.record import FORMAT, RECORD, affects_result, read_json, used_settings
+from tempcons.run.record import FORMAT, affects_result, read_json, used_settings
 from tempcons.run.sweep.folders import is_job, run_status
-from tempcons.run.sweep.history import Row, read_launches, row_of, typed_values
+from tempcons.run.sweep.history import Command, Row, read_launches, row_of, typed_values
+from tempcons.run.sweep.job import METRICS
 from tempcons.video.clip import DEMO
 
 Texts = dict[str, str]
@@ -36,11 +38,17 @@ class Record:
     paths: Texts = field(default_factory=dict)  # the names of the files whose digests are among the values
     sources: dict[str, Texts] = field(default_factory=dict)  # the values that each file or the command line gave
     code: Texts = field(default_factory=dict)  # the digest of each part of the code; empty without a record
+    result: bytes = b""  # its metrics.json
 
     @classmethod
     def requested(cls, typed: Texts, **fields: Any) -> "Record":
         """Describe a run of which only the overrides are known."""
         return cls(**{"folder": None, "typed": typed, "values": typed, "sources": {COMMAND_LINE: typed}} | fields)
+
+    @property
+    def clip(self) -> str | None:
+        """The digest of the clip, or else its name; None if that isn't known."""
+        return self.values.get(CLIP)
 
     def text(self, name: str) -> str | None:
         """Return a setting as it was typed, or else the path that it names; None if it has only a value."""
@@ -75,6 +83,8 @@ def read_record(run: Path, start: Path | None = None) -> Record:
         record = _with_record(record, stored)
     elif record.state == "done":
         record = _with_manifest(record, run, start)
+    if record.state == "done":
+        record = replace(record, result=(run / METRICS).read_bytes())
     if record.values.get("codes", "null") != "null":  # such a run ignores the options that Hydra has chosen for these
         return replace(record, values=record.values | dict.fromkeys(("edit", "inversion"), "null"))
     return record
@@ -113,6 +123,22 @@ def _with_manifest(record: Record, run: Path, start: Path | None) -> Record:
             values[name] = str(path.relative_to(start) if path.is_relative_to(start) else path)
     named = {name: values[name] for name in (CLIP, *record.typed, "edit", "inversion", "recipe") if name in values}
     return replace(record, typed={}, values=values, sources={COMMAND_LINE: named})
+
+
+def with_known_values(records: Sequence[Record], commands: Iterable[Command] = ()) -> list[Record]:
+    """Give the runs that have no record the values that their texts stand for in the others, such as a digest."""
+    known: dict[tuple[str, str | None], str] = {}
+    for record in sorted((record for record in records if record.code), key=lambda record: record.time):
+        named = (name for name in (*record.typed, *record.paths) if name in record.values)
+        known |= {(name, record.text(name)): record.values[name] for name in named}
+    known |= {(CLIP, path): digest for command in commands for path, digest in command.clips.items() if digest}
+
+    def completed(record: Record) -> Record:
+        paths = {name: text for name, text in record.values.items() if known.get((name, text), text) != text}
+        values = record.values | {name: known[name, text] for name, text in paths.items()}
+        return replace(record, values=values, paths=record.paths | paths)
+
+    return [record if record.code else completed(record) for record in records]
 
 
 def load_if_saved(run: Path) -> SavedRun:

@@ -232,6 +232,23 @@ def test_an_interrupted_command_keeps_the_clips_that_it_has_not_reached(study):
     assert study.run(f"sweep status {FOLDER}").err == "6 done, 2 missing\n"
 
 
+def test_a_sweep_of_an_earlier_release_is_continued(study):
+    for name in ("commands.json", "*/launches.json", "*/record.json"):
+        for path in Path(FOLDER).glob(name):
+            path.unlink()
+    for job in list(Path(FOLDER).glob("*/")):  # those releases had other keys
+        job.rename(f"{job}0")
+    assert study.rows() == THREE_CLIPS
+    study.run(STUDY.replace("0.01,0.12", "0.04"))
+    assert [row.split()[:3] for row in study.rows()[1:4]] == [
+        ["0.01", "1", "3"],
+        ["0.12", "1", "3"],
+        ["0.04", "2", "3"],
+    ]
+    study.run(STUDY)
+    assert study.rows()[:3] == THREE_CLIPS[:3]
+
+
 def test_single_runs_know_their_clips_by_content_too(lab):
     lab.run("clip.path=clips/a.mp4 alpha=0.01 hydra.run.dir=runs/1")
     lab.run("clip.path=clips/b.mp4 alpha=0.01 trainer=cpu hydra.run.dir=runs/2")
@@ -279,7 +296,7 @@ def change_study(chance):
     return name
 
 
-@pytest.mark.parametrize("seed", range(int(os.environ.get("TEMPCONS_TEST_STUDIES", "2"))))
+@pytest.mark.parametrize("seed", range(2))
 def test_after_random_changes_a_repeated_study_equals_a_fresh_one(lab, seed):
     chance = random.Random(seed)
     write_experiment()

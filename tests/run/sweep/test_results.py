@@ -13,7 +13,7 @@ from sweeps import write_job, write_sweep
 from tempcons.base.cache import write_json
 from tempcons.commands.sweep import main
 from tempcons.errors import InputError
-from tempcons.run.sweep import study
+from tempcons.run.sweep import selection
 from tempcons.run.sweep.names import run_name
 from tempcons.run.sweep.page import pareto_front, write_sweep_page
 from tempcons.run.sweep.plot import plot_settings
@@ -70,7 +70,7 @@ def test_named_sweep_reports_the_jobs_of_its_latest_command(tmp_path: Path, monk
     write_job(tmp_path / "a", "alpha=1", "logger.wandb=disabled")
     write_json(write_job(tmp_path / "b", "alpha=-1") / "status.json", {"state": "failed"})
     write_job(tmp_path / "c", "alpha=2")
-    monkeypatch.setattr(study, "planned_jobs", lambda folder: [("alpha=1", "logger.wandb=disabled"), ("alpha=2",)])
+    monkeypatch.setattr(selection, "planned_jobs", lambda folder: [("alpha=1", "logger.wandb=disabled"), ("alpha=2",)])
     assert count_states(read_jobs(tmp_path)) == "2 done, 1 failed"
     latest = read_jobs(tmp_path, latest=True)
     assert count_states(latest) == "2 done"

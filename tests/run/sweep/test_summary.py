@@ -112,7 +112,7 @@ def test_jobs_without_a_warping_error_keep_their_other_metrics(tmp_path):
 def test_jobs_that_never_started_keep_the_order_of_the_grid(tmp_path, monkeypatch):
     sweep_of(tmp_path, {"alpha=1": [4], "alpha=3": [5]})
     planned = [(f"alpha={alpha}", f"seed={seed}") for alpha in (3, 1) for seed in (0, 1)]
-    monkeypatch.setattr("tempcons.run.sweep.study.planned_jobs", lambda folder: planned)
+    monkeypatch.setattr("tempcons.run.sweep.selection.planned_jobs", lambda folder: planned)
     assert list(read_jobs(tmp_path, metrics=True).e_warp.fillna(0)) == pytest.approx([5e-4, 0, 4e-4, 0])
     [results] = summarise(jobs_table(read_jobs(tmp_path), read_metrics(tmp_path)))
     assert list(results.cells.alpha) == ["3", "1"]
