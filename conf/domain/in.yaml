@@ -11,6 +11,7 @@ paper_literal:  # the values above that a family may calibrate
   phase2: {lr: 1.0e-4}
 released_code:
   lambda_m: 7.5
+  lambda_m_phase1: 0.5
   lambda_r: 100.0
   phase1: {lr: 1.0e-3, epochs: 10}
   phase2: {lr: 1.0e-4, epochs: 3}

@@ -11,6 +11,7 @@ paper_literal:  # the values above that a family may calibrate
   phase2: {lr: 8.0e-4}
 released_code:  # The released code can't run out-of-domain edits, but its script names these values.
   lambda_m: 0.0
+  lambda_m_phase1: 0.0
   lambda_r: 200.0
   phase1: {lr: 1.0e-5, epochs: 5}
   phase2: {lr: 2.0e-4, epochs: 10}

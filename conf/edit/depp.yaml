@@ -4,5 +4,6 @@ description: a likeness of Johnny Depp
 layer: replacement
 source: a man
 target: Johnny Depp
-mobile: {_target_: tempcons.editing.editors.Prompt, part: head}
+# StyleCLIP's mapper for this edit has a fine level, so the paper's phase 1 gets one too.
+mobile: {_target_: tempcons.editing.editors.Prompt, part: head, mapper_levels: [coarse, medium, fine]}
 ffhq: {_target_: tempcons.editing.editors.Mapper, weights: styleclip-depp, strength: 0.1}

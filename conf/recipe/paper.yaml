@@ -13,6 +13,7 @@ lambda_rf: 0.1            # Section 3.3
 lambda_r: 200.0           # Sections 4.2, 4.3
 r_factor: 0.1             # as in the released code; Eq. 7 has no factor
 lambda_m: ${domain.paper.lambda_m}
+lambda_m_phase1: 0.0
 lambda_l1: 1.0            # not in the paper; LPIPS alone hardly sees colour
 lambda_target: 0.0
 lambda_sharp: 0.0
@@ -31,6 +32,7 @@ mask_eps: true            # as in the released code
 mask_parts: true          # not in the paper; it keeps blinks and teeth
 detach_masks: true        # not given
 mapper: levels
+mapper_levels: null       # the edit's, as in the released code; most in-domain edits have no fine level
 thumbnails: false
 mapper_init: zero         # not given
 phase1:

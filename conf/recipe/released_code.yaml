@@ -11,6 +11,7 @@ lambda_rf: 0.2
 lambda_r: ${domain.released_code.lambda_r}
 r_factor: 0.1
 lambda_m: ${domain.released_code.lambda_m}
+lambda_m_phase1: ${domain.released_code.lambda_m_phase1}
 lambda_l1: 1.0
 lambda_target: 0.0
 lambda_sharp: 0.0
@@ -29,6 +30,7 @@ mask_eps: true
 mask_parts: true
 detach_masks: false
 mapper: levels
+mapper_levels: null
 thumbnails: false
 mapper_init: random
 phase1:

@@ -19,8 +19,9 @@ r_factor: 0.1
 # Each step pulls the weights back towards the original ones, by weight_decay times lambda_r. Muon's steps have the same
 # length whatever the loss is, so without this decay a larger lambda_r wouldn't reduce the drift.
 weight_decay: 1.2e-4
-max_r_weight: 20.0  # a larger lambda_r raises only the decay, because a stronger L_r makes those steps overshoot
+max_r_weight: null  # with a limit, a larger lambda_r would raise only the decay
 lambda_m: 0.0
+lambda_m_phase1: 0.0
 lambda_l1: 1.0
 lambda_target: 200.0
 lambda_sharp: 16.0  # repeating patterns don't count as detail; otherwise the generator would hatch the skin
@@ -47,6 +48,7 @@ detach_masks: true
 # This MLP reads how a frame's code differs from the other codes. The paper's MLP (levels) reads the code itself.
 # Preconditioned gradient descent trains it instead of Adam, so phase1.lr has another scale than in the paper.
 mapper: motion
+mapper_levels: [coarse, medium, fine]  # for mapper=levels
 # With "calm", phase 1 starts at codes that change little over time, and each phase's target is its own start. That
 # needs neighbouring frames and their source. Otherwise, or with "solved", a target is solved, and phase 1 starts at the
 # residuals that ridge regression finds for it. The ridge grows with lambda_rf / alpha.

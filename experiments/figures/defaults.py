@@ -44,4 +44,4 @@ def defaults_of(settings: list[str]) -> dict[str, str]:
 def _as_text(value: Any) -> str:
     if isinstance(value, float):
         return f"{value:g}"
-    return value if isinstance(value, str) else json.dumps(value)
+    return value if isinstance(value, str) else json.dumps(value, separators=(",", ":")).replace('"', "")

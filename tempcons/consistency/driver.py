@@ -227,6 +227,7 @@ class Phases:
             has_proxy=self.networks.has_proxy(video.generator),
             has_kernels=tunes_kernels(video.generator, self.recipe, video.domain == "in"),
             has_moving_noises=video.generator.has_moving_noises,
+            mapper_levels=video.mapper_levels,
         )
 
     def plan(self, phase: str, has_own_mapper: bool = False) -> PhasePlan:

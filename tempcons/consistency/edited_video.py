@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Literal, Self
+from typing import TYPE_CHECKING, Literal, Self, get_args
 
 import numpy as np
 
@@ -19,6 +19,8 @@ if TYPE_CHECKING:  # settings are checked before PyTorch is loaded
     from tempcons.networks.image_generator import ImageGenerator
 
 Domain = Literal["in", "out"]
+Level = Literal["coarse", "medium", "fine"]  # of StyleCLIP's mapper: the rows 0-3, 4-7 and from 8 of a W+ code
+ALL_LEVELS: tuple[Level, ...] = get_args(Level)
 USUAL_FPS = 30.0  # is assumed for frames without a rate
 
 
@@ -92,6 +94,7 @@ class EditedVideo(Rendering):
     rarity: Tensor | None = None  # (T,) sampling weights above 0, high for a frame that few others resemble
     fps: float = USUAL_FPS  # frames per second, which the motion step needs
     has_gaps: bool = False  # the frames are a selection, such as reference frames, and don't follow each other
+    mapper_levels: tuple[Level, ...] = ALL_LEVELS  # those that the edit gives the paper's MLP
 
     @property
     def can_follow_source(self) -> bool:

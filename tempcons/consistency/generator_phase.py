@@ -87,7 +87,7 @@ class GeneratorTunePhase(ConsistencyPhase):
             outside = outside_mask_loss(flow.input_distance, flow.difference, recipe.outside_power)
             losses["m"] = recipe.lambda_m * outside
         if recipe.lambda_r:
-            losses["r"] = recipe.r_weight * self.lazy_regularisation(codes)  # Eq. 7; the paper's weight is lambda_r
+            losses["r"] = recipe.r_weight * self.lazy_regularisation(codes)  # Eq. 7, times lambda_r
         return self.sum_and_log(losses)
 
     def lazy_regularisation(self, codes: Tensor) -> Tensor:

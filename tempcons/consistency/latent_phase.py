@@ -1,6 +1,6 @@
 """Phase 1: an MLP refines the W+ codes of the direct edit; the generator is frozen (Xu 2022, Section 3.3)."""
 
-from typing import Any
+from typing import Any, Literal
 
 import torch
 from torch import Tensor, nn
@@ -12,12 +12,13 @@ from tempcons.consistency.additions.patches import TrainingPatch
 from tempcons.consistency.additions.step_size import CodeUnit
 from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.flow_masks import FlowMaskCallback
-from tempcons.consistency.losses import cycle_loss, photometric_loss, residual_loss, update_codes
+from tempcons.consistency.losses import cycle_loss, outside_mask_loss, photometric_loss, residual_loss, update_codes
 from tempcons.consistency.pairs import NO_IMAGES, Batch, stack_pair
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
+from tempcons.errors import ConfigError
 from tempcons.networks.image_generator import ImageGenerator
-from tempcons.networks.mapper import LevelsMapper
+from tempcons.networks.mapper import LEVEL_KEYS, LevelsMapper
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.thumbnail import Thumbnails
 from tempcons.networks.training.typical_codes import typical_codes
@@ -81,6 +82,9 @@ class LatentMLPPhase(ConsistencyPhase):
             **self.added_losses(pair, batch, flow),  # not in the paper
             "rf": recipe.lambda_rf * residual_loss(residual),  # Eq. 4
         }
+        if recipe.lambda_m_phase1 and flow.input_distance is not None and flow.difference is not None:
+            outside = outside_mask_loss(flow.input_distance, flow.difference, recipe.outside_power)
+            losses["m"] = recipe.lambda_m_phase1 * outside  # Eq. 6; only the released code has it in this phase
         return self.sum_and_log(losses)
 
     def residuals(self, codes: Tensor) -> Tensor:
@@ -154,4 +158,9 @@ def build_mapper(edited: EditedVideo, recipe: Recipe, start: Tensor | None = Non
         rows = generator.motion_rows
         return MotionMapper(codes, typical_codes(generator), recipe.mapper_init, rows, recipe.alpha, start, unit)
     rows = generator.n_latent - generator.spare_row
-    return LevelsMapper(generator.style_dim, rows, init="random" if recipe.mapper_init == "random" else "zero")
+    levels = recipe.mapper_levels or edited.mapper_levels
+    init: Literal["random", "zero"] = "random" if recipe.mapper_init == "random" else "zero"
+    mapper = LevelsMapper(generator.style_dim, rows, [LEVEL_KEYS[level] for level in levels], init)
+    if not mapper.levels:
+        raise ConfigError("phase1", f"codes of {rows} rows have no level {levels[0]}", "add coarse to mapper_levels")
+    return mapper

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from tempcons.consistency.additions.patches import CELLS, patch_side
-from tempcons.consistency.edited_video import Domain
+from tempcons.consistency.edited_video import ALL_LEVELS, Domain, Level
 from tempcons.consistency.settings import MOTION_WARM_UP_STEPS, RATES, MapperInit, PhaseSettings, Recipe
 from tempcons.networks.training.settings import GROWTH_FRAMES, TrainerConfig, steps_for, warm_up_steps
 
@@ -34,6 +34,7 @@ class PhaseInput:
     has_proxy: bool = True  # the generator has a low-resolution proxy that is as large as the flow
     has_kernels: bool = True  # phase 2 tunes convolution kernels that Muon can train
     has_moving_noises: bool = True
+    mapper_levels: tuple[Level, ...] = ALL_LEVELS  # the edit's
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -74,7 +75,8 @@ class PhasePlan:
             "patch": settings.patch,
         }
         if self.phase == "phase1":
-            return values | {"start": self.recipe.mapper_init, "thumbnails": self.recipe.thumbnails}
+            levels = {"levels": list(self.recipe.mapper_levels or ())} if self.recipe.mapper == "levels" else {}
+            return values | {"start": self.recipe.mapper_init, "thumbnails": self.recipe.thumbnails} | levels
         return values | {"weight_decay": self.recipe.weight_decay, "r_weight": self.recipe.r_weight}
 
     def describe_length(self) -> str:
@@ -122,6 +124,7 @@ def plan_phase(
             factor *= recipe.calm_lr_factor
         has_group = {"lr": True, "kernel_lr": has_own_mapper, "noise_lr": False}
         recipe = replace(recipe, thumbnails=recipe.thumbnails and video.domain == "in" and video.has_proxy)
+        recipe = replace(recipe, mapper_levels=recipe.mapper_levels or video.mapper_levels)
     else:
         has_noises = video.has_moving_noises and bool(settings.noise_lr)
         has_group = {"lr": True, "kernel_lr": video.has_kernels, "noise_lr": has_noises}

@@ -6,6 +6,7 @@ from typing import Any, Literal
 from tempcons.base.settings.components import TARGET, Component
 from tempcons.base.settings.old_names import CHOICES, COUNTS
 from tempcons.base.settings.typed import build_dataclass, convert_value, settings_of
+from tempcons.consistency.edited_video import ALL_LEVELS, Level
 from tempcons.errors import ConfigError, check_number
 from tempcons.networks.training.settings import WARM_UP_FRACTION, Schedule
 
@@ -22,10 +23,10 @@ MOTION_WARM_UP_STEPS = 8  # the preconditioner of mapper=motion must have seen t
 # Settings that only one phase reads.
 ONLY_PHASE1 = (
     *("alpha", "lambda_rf", "mapper", "mapper_init", "calm_lr_factor", "thumbnails", "target_pixels", "fixed_anchor"),
-    "phase1",
+    *("mapper_levels", "lambda_m_phase1", "phase1"),
 )
 ONLY_PHASE2 = (
-    *("lambda_r", "r_factor", "lambda_m", "outside_power", "regularise_every", "weight_decay", "max_r_weight"),
+    *("lambda_r", "r_factor", "lambda_m", "regularise_every", "weight_decay", "max_r_weight"),
     *("first_layer", "last_layer", "frozen_share", "phase2"),
 )
 
@@ -92,6 +93,7 @@ class Recipe:
     lambda_rf: float  # size of the residuals (Eq. 4); phase 1
     lambda_r: float  # local regularisation (Eq. 7); phase 2
     lambda_m: float  # similarity to the input outside the edit (Eq. 6); phase 2, in-domain
+    lambda_m_phase1: float = 0.0  # the same in phase 1; the released code has it, but the paper doesn't
     lambda_l1: float = 1.0  # mean absolute difference, added to each LPIPS of the losses and masks; not in the paper
     r_factor: float = 0.1  # factor of both terms of L_r, as in PTI; Eq. 7 has none
     lambda_target: float  # distance to the target video; not in the paper
@@ -135,6 +137,7 @@ class Recipe:
     calm_lr_factor: float = 0.1  # of phase 1's learning rate at the calm codes; with more, its steps add flicker
     # What gives the residuals: the paper's MLP on the codes, an MLP on their principal components, or a table.
     mapper: Literal["levels", "motion", "frames"] = "levels"
+    mapper_levels: tuple[Level, ...] | None = ALL_LEVELS  # those that the paper's MLP moves; None takes the edit's
     thumbnails: bool = False  # train phase 1 on the generator's low-resolution proxy, if it has one
     # Devices that divide a phase's steps multiply its learning rates and weight decay by their number to this power.
     device_lr_power: float = 0.5
@@ -150,6 +153,8 @@ class Recipe:
         for name in self.losses:
             if name in OWN_TERMS or not str(name).isidentifier():
                 raise ConfigError("config", f"a loss can't be called {name!r}", "choose another name, such as mine")
+        if self.mapper_levels == ():
+            raise ConfigError("config", "mapper_levels is empty", f"name some of {', '.join(ALL_LEVELS)}")
         check_number("calm_lr_factor", self.calm_lr_factor, 0, above=True)
         check_number("pairs_per_step", self.pairs_per_step, 1)
         check_number("regularise_every", self.regularise_every, 1)
@@ -169,11 +174,7 @@ class Recipe:
 
     @property
     def r_weight(self) -> float:
-        """The weight of L_r. In the paper, that is ``lambda_r``.
-
-        Muon's steps have a fixed length. If L_r outweighs the other losses, the steps follow the directions that change
-        the image most, and overshoot. The generator then drifts further, so a recipe with Muon limits this weight.
-        """
+        """The weight of L_r. That is ``lambda_r``, unless ``max_r_weight`` limits it."""
         if self.max_r_weight is None or not self.weight_decay:
             return self.lambda_r
         return min(self.lambda_r, self.max_r_weight)

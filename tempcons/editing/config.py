@@ -8,7 +8,7 @@ from typing import Any, Literal
 from tempcons.base.cache import component_key
 from tempcons.compositing.effect_settings.retouch import Retouch
 from tempcons.compositing.effect_settings.surface import SurfaceConfig
-from tempcons.consistency.edited_video import Domain
+from tempcons.consistency.edited_video import Domain, Level
 from tempcons.editing.editor import Editor
 from tempcons.editing.sentences.parser import retouches_for_prompt
 from tempcons.errors import ConfigError
@@ -28,6 +28,8 @@ class EditSource:
     # The part that the edit changes: the band around the "eyes" (glasses), the "face", or the "head" with its hair.
     part: Part = "face"
     is_surface: bool = False  # whether the edit is a surface when its file sets no ``layer``
+    # The levels of the paper's MLP, unless the editor has its own. The authors take those of their mapper for glasses.
+    mapper_levels: tuple[Level, ...] = ("coarse", "medium")
 
 
 @dataclass(frozen=True)

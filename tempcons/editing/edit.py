@@ -1,6 +1,8 @@
 """The direct edit, frame by frame: an in-domain edit changes the codes, an out-of-domain edit the generator."""
 
 import copy
+from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -9,15 +11,17 @@ import torch
 from torch import Tensor
 
 from tempcons.base.frames import Frames
-from tempcons.consistency.edited_video import Rendering, anchor_windows
+from tempcons.consistency.edited_video import ALL_LEVELS, Level, Rendering, anchor_windows
 from tempcons.editing import kept_noise
 from tempcons.editing.config import EditConfig
+from tempcons.editing.editor import Edit
 from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.load import load_edit
 from tempcons.errors import ConfigError
 from tempcons.faces.aligned import Aligned
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
+from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.render import render_frames
 from tempcons.networks.weights.assets import load_state, save_state
@@ -89,9 +93,16 @@ def edit(
     stride = 1 if edits[0].frame_filter is None else STYLE_STRIDE
     indices = np.concatenate([scene.start + np.arange(len(scene)) // stride * stride for scene in aligned.scenes])
     unedited = _render_unedited(base, latents.codes, indices, context) if with_unedited else None
-    return EditedCrops.of(
-        edited, unedited, aligned, windows=windows, domain=config.domain, frame_filter=edits[0].frame_filter
-    )
+    crops = EditedCrops.of(edited, unedited, aligned, windows=windows, domain=config.domain)
+    return replace(crops, frame_filter=edits[0].frame_filter, mapper_levels=_mapper_levels(config, edits, generator))
+
+
+def _mapper_levels(config: EditConfig, edits: Sequence[Edit], generator: ImageGenerator) -> tuple[Level, ...]:
+    """Return the levels of the paper's MLP for an edit. In a StyleGAN, the fine one would change the skin's colour."""
+    if config.domain == "out" or not isinstance(generator, FaceGenerator):
+        return ALL_LEVELS
+    of_parts = [edit.mapper_levels or part.single.mapper_levels for part, edit in zip(config.parts, edits, strict=True)]
+    return tuple(level for level in ALL_LEVELS if any(level in levels for levels in of_parts))
 
 
 def _render_unedited(generator: ImageGenerator, codes: Tensor, indices: np.ndarray, context: Context) -> Rendering:

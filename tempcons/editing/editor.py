@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
 from tempcons.base.settings.frame_filter import FrameFilter
-from tempcons.consistency.edited_video import Domain
+from tempcons.consistency.edited_video import Domain, Level
 from tempcons.editing.inversion.latents import Latents
 
 if TYPE_CHECKING:
@@ -38,6 +38,7 @@ class Edit:
     apply: Callable[[Tensor, ImageGenerator], tuple[Tensor, ImageGenerator]]
     files: Sequence[dict[str, str]] = ()
     frame_filter: FrameFilter | None = None  # a style's filter for the whole frame, if it has one
+    mapper_levels: tuple[Level, ...] | None = None  # those of a StyleCLIP mapper, which the paper's MLP takes too
 
 
 class Editor(ABC):

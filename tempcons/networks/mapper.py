@@ -14,6 +14,7 @@ from torch import Tensor, nn
 from tempcons.networks.generator import EqualLinear, PixelNorm
 
 LEVELS = {"course_mapping": slice(0, 4), "medium_mapping": slice(4, 8), "fine_mapping": slice(8, None)}
+LEVEL_KEYS = dict(zip(("coarse", "medium", "fine"), LEVELS, strict=True))  # by their names in settings
 # Scale of the last layers' weights with init="zero"; exact zeros would pass no gradient to the layers below.
 ZERO_SCALE = 1e-3
 

@@ -11,6 +11,7 @@ from tiny import SIZE, random_alexnet, sample_codes, tiny_edited, tiny_lpips
 from torch import Tensor
 
 from tempcons import compose
+from tempcons.base.settings.catalogue import Catalogue
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.latent_phase import LatentMLPPhase
@@ -81,8 +82,9 @@ def losses(number: int, domain: str, **changes) -> tuple[dict[str, float], dict[
         images = original.synthesis(codes + 0.04 * residuals)  # Eq. 2
         if recipe.fixed_anchor:
             images[0] = batch["direct"][0, 0]
-        photo, eps, _ = shared_terms(images, batch.get("input"))
+        photo, eps, outside = shared_terms(images, batch.get("input"))
         expected = {"photo": photo, "rf": 0.1 * sum(residual.abs().mean() for residual in residuals), "eps": 10 * eps}
+        expected |= {"m": recipe.lambda_m_phase1 * outside} if recipe.lambda_m_phase1 else {}
     else:
         phase = GeneratorTunePhase(original, lambda *_: W_Z, ALPHA_INTERP, tiny_lpips(), recipe, domain == "in")
         phase.generator.conv1.conv.weight.data += 0.3 * torch.randn_like(original.conv1.conv.weight)
@@ -94,12 +96,16 @@ def losses(number: int, domain: str, **changes) -> tuple[dict[str, float], dict[
         expected = {"photo": photo, "eps": 10 * eps, "r": 200 * local} | (
             {"m": 7.5 * outside} if domain == "in" else {}
         )
-    phase.flow_masks = FlowMaskCallback(ColourFlow(), SIZE, recipe)
+    expected["total"] = sum(expected.values())
+    return terms_of_step(phase, batch), {name: value.item() for name, value in expected.items()}
+
+
+def terms_of_step(phase, batch) -> dict[str, float]:
+    phase.flow_masks = FlowMaskCallback(ColourFlow(), SIZE, phase.recipe)
     phase.trainer = SimpleNamespace(world_size=1, global_rank=0, global_step=0, current_epoch=0)
     phase.log_dict = lambda *_, **__: None
     terms = {"total": phase.training_step(batch, 0)} | phase.loss_terms
-    expected["total"] = sum(expected.values())
-    return tuple({name: value.item() for name, value in values.items()} for values in (terms, expected))
+    return {name: value.item() for name, value in terms.items()}
 
 
 @pytest.mark.parametrize("domain", EDITS)
@@ -108,6 +114,29 @@ def test_the_loss_is_the_papers(number, domain, changes):
     terms, expected = losses(number, domain, **changes)
     assert terms == pytest.approx(expected, rel=1e-3)
     assert min(expected.values()) > 0
+
+
+def test_only_the_released_code_has_l_m_in_phase_1():
+    weights = {name: compose(f"recipe={name}").recipe.lambda_m_phase1 for name in Catalogue().names("recipe")}
+    assert {name: weight for name, weight in weights.items() if weight} == {"released_code": 0.5}
+    terms, expected = losses(1, "in", lambda_m_phase1=0.5)
+    assert terms == pytest.approx(expected, rel=1e-3)
+
+
+@pytest.mark.parametrize("name", Catalogue().names("recipe"))
+def test_ten_times_lambda_r_gives_ten_times_the_term_of_l_r(name):
+    edited = tiny_edited()
+    batch = next(iter(AnchorPairDataModule(edited, edited.codes).train_dataloader()))
+    change = 0.3 * torch.randn_like(edited.generator.conv1.conv.weight)
+    terms = []
+    for lambda_r in (20, 200, 2000):
+        settings = f"recipe={name}", f"lambda_r={lambda_r}", "lambda_target=0", "first_layer=0"
+        recipe = compose(*settings).recipe
+        phase = GeneratorTunePhase(edited.generator, lambda *_: W_Z, ALPHA_INTERP, tiny_lpips(), recipe, True)
+        phase.generator.conv1.conv.weight.data += change
+        terms.append(terms_of_step(phase, batch)["r"])
+    assert terms[0] > 0
+    assert terms[1:] == pytest.approx([10 * terms[0], 100 * terms[0]], rel=1e-4)
 
 
 @pytest.mark.parametrize("name", ADDITIONS)

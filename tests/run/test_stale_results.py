@@ -75,8 +75,7 @@ OF_PHASE1 = """
     phase1.schedule=constant phase1.steps=2 phase1.warm_up=0
 """
 OF_PHASE2 = """
-    lambda_r=900 r_factor=90 weight_decay=0.01 lambda_m=900 outside_power=3 regularise_every=1 first_layer=1
-    max_r_weight=1
+    lambda_r=900 r_factor=90 weight_decay=0.01 lambda_m=900 regularise_every=1 first_layer=1 max_r_weight=1
     last_layer=6 frozen_share=0.2 phase2.lr=0.01 phase2.epochs=2 phase2.schedule=constant
     phase2.steps=1 phase2.warm_up=1
 """
@@ -116,9 +115,10 @@ GROUPS = [
     Group(CALM, "phase1", "lambda_target=0 flow=dis domain=in"),
     *separately(CALM, "phase1", "family.flow.size=31 family.measuring_flow.kind=farneback"),
     Group(BOTH, "phase1", "recipe=released_code"),
+    Group(f"{BOTH} recipe=released_code", "phase1", "mapper_levels=[coarse] lambda_m_phase1=900 outside_power=1"),
     Group(BOTH, "phase2", OF_PHASE2),
     # After phase 1, other codes would renew phase 2 whatever its key has.
-    Group(PHASE2, "phase2", f"{OF_BOTH_PHASES} {OF_A_FIT}"),
+    Group(PHASE2, "phase2", f"{OF_BOTH_PHASES} {OF_A_FIT} outside_power=3"),
     *separately(STYLE, "stitch", "residual_motion=false stitch.recolour=false draft=true"),
     Group(FADING, "stitch", "stitch.mode=poisson stitch.region=head stitch.feather=0.3"),
     Group(CALM, "controls", "metrics.controls=true"),

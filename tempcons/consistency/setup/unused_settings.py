@@ -141,6 +141,8 @@ def _replacements(planned: PlannedPhases) -> Iterator[Finding]:
         else:
             obstacle = "lambda_target is 0, so there is no target to solve for"
         yield ["mapper_init"], f"{obstacle}; the run takes mapper_init={start}"
+    if wanted.r_weight != wanted.lambda_r:
+        yield ["lambda_r"], f"max_r_weight limits the weight of L_r to {wanted.r_weight:g}, so only the decay has it"
     for phase in PHASE_NAMES:
         patch = getattr(wanted, phase).patch
         side = patch_side(patch, planned.video.flow_size)
@@ -153,6 +155,8 @@ def _of_start(planned: PlannedPhases) -> Iterator[Finding]:
     start = possible_recipe(wanted, planned.video.can_follow_source).mapper_init
     if start != "calm":
         yield ["calm_lr_factor"], f"phase 1 doesn't start at the calm codes, but as with mapper_init={start}"
+    if wanted.mapper != "levels":
+        yield ["mapper_levels"], f"mapper={wanted.mapper} has no levels; set mapper=levels"
     if not wanted.lambda_target:
         yield [*SOLVING, "target_pixels"], "lambda_target is 0, so there is no target"
     if start == "calm":
@@ -170,11 +174,12 @@ def _of_start(planned: PlannedPhases) -> Iterator[Finding]:
 def _of_losses(planned: PlannedPhases, typed: Collection[str]) -> Iterator[Finding]:
     recipe = planned.recipe
     if planned.video.domain == "out":
-        yield ["lambda_m", "outside_power"], "an out-of-domain edit has no L_M (Eq. 8)"
+        yield ["lambda_m", "lambda_m_phase1", "outside_power"], "an out-of-domain edit has no L_M (Eq. 8)"
     else:
         yield ["frozen_share"], "it applies only to out-of-domain edits; set last_layer"
-    if not recipe.lambda_m:
-        yield ["outside_power"], "lambda_m is 0"
+    weights_of_m = {"phase1": recipe.lambda_m_phase1, "phase2": recipe.lambda_m}
+    if not any(weights_of_m[phase] for phase in TRAINED[planned.phase]):
+        yield ["outside_power"], "no phase of this run has L_M; lambda_m is its weight in phase 2"
     if not recipe.lambda_eps:
         yield ["mask_eps"], "lambda_eps is 0"
     if not recipe.lambda_r:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from tempcons.consistency.edited_video import ALL_LEVELS
 from tempcons.editing.editor import Edit, Editor
 from tempcons.editing.editor_settings import TEXT_MODEL_WEIGHTS, FileEditor, TextEditor, TrainedEditor
 from tempcons.errors import check_number
@@ -29,8 +30,13 @@ class CodeEditor(Editor):
         """Return a function from codes (T, L, D) to their change at strength 1, and the records of its weights."""
 
     def load(self, family: Family, strength: float) -> Edit:
+        from tempcons.networks.mapper import LEVEL_KEYS, LevelsMapper
+
         change, files = self.change(family, strength < 0)
-        return Edit(lambda codes, generator: (codes + strength * change(codes), generator), files)
+        edit = Edit(lambda codes, generator: (codes + strength * change(codes), generator), files)
+        if not isinstance(change, LevelsMapper):
+            return edit
+        return replace(edit, mapper_levels=tuple(level for level in ALL_LEVELS if LEVEL_KEYS[level] in change.levels))
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -29,6 +29,8 @@ SKETCH = "edit=nada_sketch"
         (f"{SKETCH} phase2.steps=0", "min_sharpness=0.5", "phase2.lr=0.1 r_factor=1"),
         ("recipe=paper", "mapper_init=random +phase2.steps=3", "target_anchor=1 +phase1.growth=1 +target_pixels=1"),
         ("recipe=paper inversion=encoder", "lambda_m=1", "mapper_init=solved +max_r_weight=1 budget=thorough"),
+        ("max_r_weight=20", "", "lambda_r=200 mapper_levels=[coarse] outside_power=2"),
+        ("recipe=released_code phase=latent", "mapper_levels=[coarse] outside_power=2", "lambda_m=1"),
         ("lambda_r=0 lambda_eps=0", "", "regularise_every=2 mask_eps=false"),
         ("edit=[beard,nada_elf]", "mask_parts=false", ""),
         ("people=[beard,nada_elf]", "lambda_m=1 frozen_share=0.2", ""),
