@@ -35,9 +35,8 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
     """
     logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)
     check_components(config.family, [config.recipe, config.compare], config.trainer, config.logger)
-    if not config.dry_run:
-        check_folder(folder)
-    check_folder(Path(config.output.cache))
+    for path in (folder, Path(config.output.cache)):
+        check_folder(path)
     fetch_files(config)
     # A dry run has fetched nothing, and goes on until it needs such a file.
     registry.require(n for n in config.official_weights() if not (config.dry_run and registry.entry(n).when_needed))

@@ -90,7 +90,7 @@ def test_a_dry_run_writes_nothing(folder, tmp_path):
         assert (result.video, result.report) == (None, None)
         assert "phase2" in result.reused
     assert contents(folder) == before
-    assert not (tmp_path / "new").exists()
+    assert not list(tmp_path.glob("new/*"))
 
 
 def test_run_pipeline_leaves_no_earlier_settings(folder):

@@ -27,7 +27,7 @@ ROOT = Path(__file__).parents[3]
 IGNORED = {
     PACKAGE,
     *(f"{PACKAGE}.{name}" for name in ("base.cache", "errors", "base.runtime.events", "base.runtime.progress")),
-    *(f"{PACKAGE}.base.runtime.{name}" for name in ("loaded_code", "stage_log")),
+    *(f"{PACKAGE}.base.runtime.{name}" for name in ("loaded_code", "reuse", "stage_log")),
     *(f"{PACKAGE}.base.settings.{name}" for name in ("catalogue", "cli", "help", "migration", "old_names")),
 }
 PROCESS = secrets.token_hex()
