@@ -7,7 +7,6 @@ import sys
 
 from tempcons import commands
 from tempcons.base.runtime.exit_codes import exit_on_error
-from tempcons.base.runtime.folder_claim import HYDRA_RUN
 from tempcons.base.runtime.pipes import tolerate_closed_pipes
 from tempcons.base.settings.help import help_text
 
@@ -22,7 +21,7 @@ def main() -> None:
     # The matrices of these commands are small, and OpenBLAS's idle threads spin.
     if arguments[:1] in (["apply"], ["paint"], ["steady"]):
         os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
-    with exit_on_error(), HYDRA_RUN:
+    with exit_on_error():
         if arguments in (["--help"], ["-h"]):
             print(help_text(), end="")
             sys.exit(0)

@@ -6,7 +6,7 @@ import sys
 import time
 from argparse import Namespace
 from collections.abc import Sequence
-from contextlib import nullcontext, redirect_stdout, suppress
+from contextlib import redirect_stdout, suppress
 from pathlib import Path
 
 import hydra
@@ -14,6 +14,7 @@ from hydra.core.hydra_config import HydraConfig
 from hydra.types import RunMode
 from omegaconf import Container, DictConfig, OmegaConf
 
+from tempcons.base.runtime.folder_claim import HYDRA_RUN
 from tempcons.base.runtime.process_state import preserve_environment
 from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.folders import CONF
@@ -132,7 +133,7 @@ def main(arguments: Sequence[str]) -> None:
             spin_if_idle()
         try:
             # A sweep passes its GPUs and threads to the jobs in environment variables.
-            with preserve_environment() if flags.multirun else nullcontext():
+            with preserve_environment() if flags.multirun else HYDRA_RUN:
                 train()
         except ValueError as error:  # Optuna's sweeper asks for the best trial even if there is none
             if "No trials are completed" not in str(error):

@@ -117,6 +117,9 @@ def test_our_own_files_name_no_old_path():
     """The warnings are errors in the tests, but not in the processes that tests start, and not in unused files."""
     paths = [path for folder in ("tempcons", "conf", "experiments", "tests") for path in (ROOT / folder).rglob("*")]
     paths = [path for path in paths if path.suffix in (".py", ".yaml") and "compat" not in path.parts]
+    paths = [
+        path for path in paths if path.suffix == ".py" or "stored" not in path.parts
+    ]  # earlier releases wrote these
     for path in (path for path in [*paths, ROOT / "Makefile"] if path.name != "old_names.py"):
         for name in re.findall(r"(?<![\w/.{])tempcons\.([\w.]+\w)", path.read_text(encoding="utf-8")):
             assert not current_module(name), f"{path} names tempcons.{name}"

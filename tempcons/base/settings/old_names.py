@@ -57,6 +57,8 @@ LEARNED_NOISE = {name: name for name in ("finest_ratio", "finest_size", "lambda_
 LEARNED_NOISE |= {f"noise_{name}": name for name in ("changes", "lr", "sizes")}
 # A saved run without any of these settings comes from a release in which family=mobile ran "joint" for "pti".
 SINCE_MOBILE_PTI = {"family.inversion.encoder", "budget.inversion.mobile_pivotal_steps"}
+# One without this setting comes from a release in which family.flow.updates didn't follow the weights.
+SINCE_UPDATES_FOLLOW_WEIGHTS = "mapper_levels"
 # The ``kind`` of an edit, and the class that it stands for.
 EDITORS = {
     kind: f"tempcons.editing.editors.{name}"

@@ -10,7 +10,7 @@ import yaml
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.cache import make_key
-from tempcons.base.settings.argument import setting_name
+from tempcons.base.settings.argument import is_within, setting_name
 from tempcons.base.settings.help import edits, program
 from tempcons.base.settings.hydra_internals import parse_overrides
 from tempcons.base.settings.quoting import CLIP
@@ -28,8 +28,11 @@ def job_key(config: DictConfig) -> str:
     contents = input_contents(settings)
     # A run resolves its defaults itself, so a typed value can act differently although Hydra resolves both alike.
     defaults = [name for name, value in flattened(unresolved).items() if "${" in str(value) and name != CLIP]
+    overrides = OmegaConf.select(config, "hydra.overrides.task", default=OmegaConf.create([]))
+    typed: Any = OmegaConf.to_container(overrides)
+    of_flow = [name for name in map(setting_name, typed) if is_within(name, "family.flow")]
     values = flattened(settings, keep_empty=True) | {name: contents[name] for name in contents.keys() & {CLIP}}
-    return make_key("job", {"settings": values, "contents": contents, "defaults": sorted(defaults)})
+    return make_key("job", {"settings": values, "contents": contents, "origins": sorted([*defaults, *of_flow])})
 
 
 def swept_settings(arguments: Sequence[str]) -> list[str]:

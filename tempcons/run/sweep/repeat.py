@@ -22,7 +22,14 @@ from tempcons.base.settings.components import TARGET
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.migration import is_gone, renew, with_current_targets
-from tempcons.base.settings.old_names import CHOICES, FORMER_DEFAULTS, INVERSIONS, NOT_RESTORED, SINCE_MOBILE_PTI
+from tempcons.base.settings.old_names import (
+    CHOICES,
+    FORMER_DEFAULTS,
+    INVERSIONS,
+    NOT_RESTORED,
+    SINCE_MOBILE_PTI,
+    SINCE_UPDATES_FOLLOW_WEIGHTS,
+)
 from tempcons.base.settings.per_person import SHARED
 from tempcons.base.settings.quoting import FILES, WEIGHTS, override_values, quoted
 from tempcons.base.settings.saved_run import SavedRun, find_saved_config, load_saved_run
@@ -92,6 +99,7 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     changed = [setting_name(argument) for argument in typed]
 
     overrides = [_with_moved_files(override, saved) for override in renew(_overrides_that_ran(saved))]
+    overrides += _former_updates(saved)
     before = _first_job(overrides, saved)
     if choices := _changed_choices(saved, overrides, before["hydra"]["runtime"]["choices"]):
         overrides = [*choices, *overrides]
@@ -168,6 +176,17 @@ def _overrides_that_ran(saved: SavedRun) -> list[str]:
     choosing = ("inversion", "inversion.name", f"inversion.{TARGET}")
     others = [override for override in saved.overrides if setting_name(override) not in choosing]
     return ["inversion=joint", *others]
+
+
+def _former_updates(saved: SavedRun) -> list[str]:
+    """Return the override that keeps the family's updates, which an earlier release gave to any RAFT's weights."""
+    values = flattened(saved.values)
+    typed = set(map(setting_name, saved.overrides))
+    if SINCE_UPDATES_FOLLOW_WEIGHTS in values or saved.values.get("flow") or typed & {"flow", "family.flow.updates"}:
+        return []
+    has_other_weights = "family.flow.weights" in typed or values.get("family.flow.weights") not in (None, "flow")
+    updates = values.get("family.flow.updates")
+    return [f"family.flow.updates={updates}"] if has_other_weights and updates else []
 
 
 def _differences(wanted: dict[str, Any], actual: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, str]]:

@@ -68,6 +68,7 @@ def test_a_phase_depends_on_every_field_of_the_video(tmp_path):
         "rarity": torch.arange(1.0, FRAMES + 1),
         "flows": torch.zeros(FRAMES, 2, 4, 4),
         "has_gaps": True,
+        "mapper_levels": ("coarse",),
         "fps": 60.0,
     }
     assert changes.keys() == {field.name for field in fields(EditedVideo)} - {"folder"}

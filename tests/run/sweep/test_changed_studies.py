@@ -149,11 +149,15 @@ def test_the_device_that_the_default_chose_is_a_column(study, monkeypatch):
     }
 
 
-def test_typed_steps_are_not_the_job_of_the_default_that_hydra_resolves_to_them(lab):
-    command = "-m clip.path=clips/a.mp4 edit=nada_sketch phase=both sweep.name=study"
-    lab.run(command)
-    lab.run(f"{command} phase2.steps={lab.ran[0].recipe.phase2.steps}")
-    assert [config.recipe.phase2.repeat_pairs for config in lab.ran] == [False, True]
+def test_a_typed_value_is_not_the_job_of_a_default_that_only_hydra_resolves_to_it(lab):
+    command = "-m clip.path=clips/a.mp4 edit=nada_sketch phase=both family.flow.weights=raft-small sweep.name=study"
+    for typed in ("", "phase2.steps=80", "family.flow.updates=2"):
+        lab.run(f"{command} {typed}")
+    assert [(run.recipe.phase2.steps, run.recipe.phase2.repeat_pairs) for run in lab.ran[:2]] == [
+        (80, False),
+        (80, True),
+    ]
+    assert [run.family.flow.network.values["updates"] for run in lab.ran] == [12, 12, 2]
 
 
 def test_an_edited_file_gives_a_column_and_a_copy_gives_the_same_table(lab):

@@ -210,6 +210,24 @@ def test_a_sweep_says_how_to_use_all_gpus(run, gpus, is_told, tmp_path, capsys, 
     assert ("add hydra/launcher=joblib" in train(["-m", "seed=1"], capsys, tmp_path).err) == is_told
 
 
+@pytest.mark.parametrize(
+    ("settings", "former", "now"),
+    [("family.flow.weights=raft-small", 2, 12), ("family=ffhq flow=raft_large", 12, 20), ("flow=raft_small", 12, 12)],
+)
+def test_a_stored_run_keeps_its_updates_of_raft(run, tmp_path, settings, former, now):
+    run(*settings.split(), "hydra.run.dir=old")
+    [repeated] = run("repeat", "old")
+    assert repeated.family.flow.network.values["updates"] == now
+    path = tmp_path / "old" / "config" / "config.yaml"
+    saved = OmegaConf.load(path)
+    del saved["mapper_levels"]
+    if "flow" in saved:
+        saved.flow.updates = 12
+    OmegaConf.save(saved, path)
+    [repeated] = run("repeat", "old")
+    assert repeated.family.flow.network.values["updates"] == former
+
+
 def test_the_grid_of_an_experiment_may_have_old_names(run, tmp_path):
     (tmp_path / "own" / "experiment").mkdir(parents=True)
     grid = "hydra: {sweeper: {params: {phase2.steps.in: '3,4', family.flow.kind: dis}}}"
