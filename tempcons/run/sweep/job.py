@@ -28,7 +28,7 @@ from tempcons.run.record import code_digests, recorded
 from tempcons.run.sweep.gpu import reserve_gpu
 from tempcons.run.sweep.history import note_launch
 from tempcons.run.sweep.launchers import check_devices
-from tempcons.run.sweep.names import run_name
+from tempcons.run.sweep.names import job_key, run_name
 from tempcons.run.sweep.search import Objectives, is_search, objective_names, select_objectives
 
 log = logging.getLogger(__name__)
@@ -99,13 +99,14 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
     """
     with FileLock(folder / ".lock"):
         status = read_status(folder)
-        code = code_key(config, job_origin().folders)
+        # The folder is named after the settings, unless the user has set hydra.sweep.subdir.
+        code = code_key(config, job_origin().folders) + job_key(config)
         logger_settings: Any = OmegaConf.to_container(config.logger, resolve=True)
         destinations = log_destinations(logger_settings)
         if status["state"] == "done":
             logged = set(status.get("logged", []))
             if status.get("code") != code:
-                log.info("%s was finished by another version of the code, running it again", folder.name)
+                log.info("%s was finished by other code or with other settings, running it again", folder.name)
             elif not (folder / RECORD).exists():
                 log.info("%s has lost its %s, running it again", folder.name, RECORD)
             elif destinations <= logged:

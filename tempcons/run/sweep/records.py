@@ -72,10 +72,9 @@ def read_record(run: Path, start: Path | None = None) -> Record:
         raise InputError("sweep", f"{run / RECORD} has format {stored['format']}", "upgrade tempcons")
     if launches:
         time, overrides = launches[-1]
-    elif stored:
-        time, overrides = stored["finished"], stored["overrides"]
     else:
-        time, overrides = "", load_if_saved(run).overrides
+        time = stored["finished"] if stored else ""
+        overrides = stored["overrides"] if stored else load_if_saved(run).overrides
     rows = tuple(row_of(overrides) for _, overrides in launches)
     known = {"state": status["state"], "error": status.get("error", ""), "time": time, "rows": rows}
     record = Record.requested(typed_values(overrides), folder=run, is_job=is_job(run), **known)

@@ -83,14 +83,14 @@ def command_line(folder: Folders) -> str:
     if not is_sweep(folder):
         return f"{program()} sweep table {shlex.join(map(str, as_paths(folder)))}"
     saved = root_of(folder) / SWEEP_FILE
-    command = read_saved_settings(saved).hydra if saved.exists() else None
-    arguments: Any = OmegaConf.to_container(command.overrides.task) if command else []  # as typed, unresolved
+    hydra: Any = OmegaConf.to_container(read_saved_settings(saved).hydra) if saved.exists() else {}  # unresolved
+    overrides = hydra.get("overrides", {})
     # Hydra lists its own settings apart from the task's. Of these, only the user's folders decide what runs.
-    sources = command.runtime.get("config_sources", []) if command else []
-    folders = [f"--config-dir={source.path}" for source in sources if source.provider == "command-line"]
-    if command:
-        folders += [a for a in command.overrides.hydra if "hydra.searchpath=" in a]
-    return f"{program()} -m {shlex.join([*folders, *(a for a in arguments if not a.startswith('output.'))])}"
+    sources = hydra.get("runtime", {}).get("config_sources", [])
+    arguments = [f"--config-dir={source['path']}" for source in sources if source["provider"] == "command-line"]
+    arguments += [argument for argument in overrides.get("hydra", []) if "hydra.searchpath=" in argument]
+    arguments += [argument for argument in overrides.get("task", []) if not argument.startswith("output.")]
+    return f"{program()} -m {shlex.join(arguments)}"
 
 
 def count_states(jobs: pd.DataFrame) -> str:
