@@ -182,7 +182,7 @@ def test_a_job_in_a_numbered_folder_runs_again_with_other_settings(lab):
     for alpha in (0.01, 0.12, 0.12):
         lab.run(f"-m clip.path=clips/a.mp4 alpha={alpha} sweep.name=study hydra.sweep.subdir=${{hydra.job.num}}")
     assert [config.recipe.alpha for config in lab.ran] == [0.01, 0.12]
-    assert lab.rows("--columns e_warp") == ["e_warp", "0.88e-4"]
+    assert lab.rows("--columns e_warp") == ["e_warp", "0.880e-4"]
 
 
 def test_a_file_that_is_changed_back_gives_the_earlier_jobs(lab):
