@@ -68,6 +68,8 @@ def read_record(run: Path, start: Path | None = None) -> Record:
     status = run_status(run)
     launches = read_launches(run)
     stored = read_json(run / RECORD, None) if status["state"] == "done" else None
+    if status["state"] == "done" and launches and not stored:  # the job has lost its record, and will run again
+        status = {"state": "missing"}
     if stored and stored["format"] > FORMAT:
         raise InputError("sweep", f"{run / RECORD} has format {stored['format']}", "upgrade tempcons")
     if launches:

@@ -150,7 +150,10 @@ def warnings_on_clips(table: pd.DataFrame, jobs: pd.DataFrame, variants: list[Va
         return [NO_MEANS, *describe_left_out(planned, set(table[clip]))]
     clips = variants[0].metrics.index
     covered = table[table[clip].isin(clips)]
-    warnings = describe_left_out(planned, clips) + describe_differences(covered, clip, of_one_clip)
+    warnings = describe_left_out(planned, clips)
+    if lacking := [variant.label for variant in variants if _count_clips(variant, table, clip) < table[clip].nunique()]:
+        warnings.append(f"These rows lack a clip that others have: {'; '.join(lacking)}.")
+    warnings += describe_differences(covered, clip, of_one_clip)
     for metric in shown:
         count = max(variant.metrics[metric].count() for variant in variants)
         if count < len(clips):
@@ -158,6 +161,12 @@ def warnings_on_clips(table: pd.DataFrame, jobs: pd.DataFrame, variants: list[Va
     if "seed" in table and len(covered) < len(variants) * len(clips) * covered.seed.nunique():
         warnings.append("Some of the clips' means lack a seed, so compare the rows by their differences.")
     return warnings
+
+
+def _count_clips(variant: Variant, table: pd.DataFrame, clip: str) -> int:
+    """Return on how many clips a variant has a result, including those that its means leave out."""
+    settings = table[list(variant.settings)].fillna("default")
+    return table[clip][settings.eq(pd.Series(variant.settings)).all(axis=1)].nunique()
 
 
 def with_columns(sections: list[Section], names: Sequence[str] | None) -> list[Section]:

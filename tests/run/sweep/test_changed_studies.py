@@ -134,6 +134,13 @@ def test_the_baseline_stays_until_the_same_values_are_listed_in_another_order(st
     assert [baseline(values) for values in ("0.04", "0.04,0.01,0.12", "0.12,0.01")] == ["0.01", "0.01", "0.12"]
 
 
+def test_a_note_names_the_earlier_row_that_lacks_an_added_clip(study):
+    write(Path(), {"clips/d.mp4": "4"})
+    study.run(STUDY.replace("0.01,0.12", "0.01"))
+    assert study.rows() == THREE_CLIPS
+    assert "missing: clips/d.mp4. These rows lack a clip that others have: alpha=0.12." in study.table()
+
+
 def test_typing_what_the_default_chose_is_no_difference(study):
     write(Path(), {"clips/d.mp4": "4"})
     assert "8 done\n" in study.run(f"{STUDY} trainer=cpu budget=standard domain=in lambda_r=20").err
@@ -307,7 +314,7 @@ def change_study(chance):
     return name
 
 
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("seed", [1, 8])
 def test_after_random_changes_a_repeated_study_equals_a_fresh_one(lab, seed):
     chance = random.Random(seed)
     write_experiment()
