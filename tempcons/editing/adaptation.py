@@ -3,6 +3,9 @@
 import copy
 from typing import TypeVar
 
+import torch
+
+from tempcons.compositing.style_layer.frame_filter import paper_projection
 from tempcons.editing.editor import Edit
 from tempcons.editing.styles.file import StyleFile, decode_style
 from tempcons.errors import WeightsError
@@ -24,15 +27,23 @@ def add_difference(generator: Generator, asset: Asset | StyleFile, strength: flo
     """Return a copy of the clip's generator, plus the weight differences between an adapted generator and the base.
 
     This keeps what the clip's generator has learned about the person. Source: Wu et al., "StyleAlign", ICLR 2022.
+
+    The copy for a drawing can render only paper and graphite. Its weights alone would let strong colours through, which
+    the clip's noise maps hold. A strength below 1 keeps a part of the colour.
     """
     edited = copy.deepcopy(generator)
     state = edited.state_dict()
-    changes = (asset if isinstance(asset, StyleFile) else decode_style(asset)).differences
+    style = asset if isinstance(asset, StyleFile) else decode_style(asset)
+    changes = style.differences
     if unknown := sorted(name for name in changes if name not in state or state[name].shape != changes[name].shape):
         finding = f"{asset.record['name']} changes unknown layers: {', '.join(unknown[:3])}"
         raise WeightsError("edit", finding, "learn it for this generator")
     for name, value in changes.items():
         state[name].add_(strength * value)
+    if style.on_paper and strength > 0:
+        drawing = require_stylegan(edited, "a style")
+        colour_map = torch.eye(3, 4).lerp(torch.from_numpy(paper_projection()), min(strength, 1.0))
+        drawing.colour_map = colour_map.to(drawing.input.input)
     return edited
 
 

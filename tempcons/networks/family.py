@@ -187,7 +187,7 @@ def load_generator_file(path: Path, size: int | None = None, mobile_size: int = 
         raise ConfigError("config", f"family.size = {size}", f"{path} renders one of {SIZES[MOBILE]} px")
     loaded = _load_original(MOBILE, size or mobile_size)
     with explain_read_errors(path):
-        loaded.generator.adopt_fitted_buffers(contents.state)
+        loaded.generator.adopt_buffers(contents.state)
         loaded.generator.load_state_dict(contents.state)
     return loaded
 

@@ -83,12 +83,14 @@ class FaceGenerator(ImageGenerator):
         motion: None, except in a loaded result of an earlier release, whose generator warps its own images. Then it
             holds K flow fields (K, 2, G, G), which are weighted by the last K entries of a frame's code.
         late_fields: how many of the leading flow fields are applied in a second warp.
+        colour_map: None, or an affine map (3, 4) of the images' RGB values, which no training changes.
     """
 
     input: ConstantInput
     conv1: Any
     channels: dict[int, int]
     motion: Tensor | None
+    colour_map: Tensor | None
     late_fields = 0
 
     def __init__(self, size: int, n_latent: int, style_dim: int, n_mlp: int, z_dim: int | None) -> None:
@@ -99,6 +101,7 @@ class FaceGenerator(ImageGenerator):
         layers = [EqualLinear(a, b, lr_mul=0.01, activate=True) for a, b in pairwise(widths)]
         self.style = nn.Sequential(PixelNorm(), *layers)
         self.register_buffer("motion", None)
+        self.register_buffer("colour_map", None)
 
     @property
     def config(self) -> dict[str, Any]:
@@ -115,7 +118,16 @@ class FaceGenerator(ImageGenerator):
         """
         check_shape(w, (None, self.n_latent, self.style_dim), "W+ codes")
         images = self.to_image(self._features_from_input(w, self._noises(w, noise), self.size), w)
+        images = self._map_colours(images)
         return self._with_stored_warp(images, w) if noise == "const" else images
+
+    def _map_colours(self, images: Tensor) -> Tensor:
+        """Apply ``colour_map`` to images (B, 3, H, W), if there is one."""
+        if self.colour_map is None:
+            return images
+        affine = self.colour_map.to(images)
+        # Unlike a convolution, a sum keeps full precision under autocast and on a GPU.
+        return (affine[:, :3, None, None] * images[:, None]).sum(2) + affine[:, 3, None, None]
 
     def _with_stored_warp(self, images: Tensor, w: Tensor) -> Tensor:
         """Warp full images (B, 3, S, S) of codes (B, L, D) by the fields in ``motion``, if there are any."""
@@ -144,7 +156,8 @@ class FaceGenerator(ImageGenerator):
 
     def synthesis_from(self, features: Features, w: Tensor) -> Tensor:
         """Render the images of :meth:`synthesis` from intermediate features."""
-        return self._with_stored_warp(self.to_image(self.features(w, self.size, features), w), w)
+        images = self.to_image(self.features(w, self.size, features), w)
+        return self._with_stored_warp(self._map_colours(images), w)
 
     def _features_from_input(self, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
         return self.run_blocks((self.conv1(self.input(len(w)).to(w.dtype), w[:, 0], noises[0]),), w, noises, size)
@@ -190,12 +203,13 @@ class FaceGenerator(ImageGenerator):
         """Whether it has a clip's own noise maps or warp, which suit only that clip's codes."""
         return self.motion is not None or any(maps.shape[1] > 1 for maps in self.const_noises())
 
-    def adopt_fitted_buffers(self, state: dict[str, Tensor]) -> None:
-        """Take the noise maps and the warp from a state dict. Loading it would refuse their fitted shapes."""
+    def adopt_buffers(self, state: dict[str, Tensor]) -> None:
+        """Take the noise maps, the warp and the colour map from a state dict. Loading it would refuse their shapes."""
         for name, maps in list(self.noises.named_buffers()):
             setattr(self.noises, name, state.get(f"noises.{name}", maps).float().cpu().clone())
-        if "motion" in state:
-            self.motion = state["motion"].float().cpu().clone()
+        for name in "motion", "colour_map":
+            if name in state:
+                setattr(self, name, state[name].float().cpu().clone())
 
     def learn_noises(self, sizes: Sequence[int], changes: int = 0) -> list[nn.Parameter]:
         """Give the last layer of each of ``sizes`` a trainable per-channel noise map; see :func:`noise_at`.

@@ -239,7 +239,7 @@ class MobileStyleGAN(FaceGenerator):
         size = size or self.size
         last = BEFORE_HEAD if self.uses_head and size == HEAD_SIZE else min(size, max(self.channels))
         x, inner = self.window_features(w, rows, columns, size, last, noise, start)
-        return self._image(x, w, last, size)[(..., *inner)]
+        return self._map_colours(self._image(x, w, last, size)[(..., *inner)])
 
     def window_features(
         self,

@@ -50,6 +50,14 @@ def on_paper(darkness: np.ndarray) -> np.ndarray:
     return cv2.transform(darkness, np.column_stack([GRAPHITE - PAPER, PAPER]))
 
 
+def paper_projection() -> np.ndarray:
+    """Return the affine map (3, 4) from RGB in [-1, 1] to the equally bright colour between paper and graphite."""
+    axis = (PAPER - GRAPHITE) / ((PAPER - GRAPHITE) @ LUMA)
+    matrix = np.outer(axis, LUMA)
+    paper = 2 * PAPER - 1
+    return np.column_stack([matrix, paper - matrix @ paper])
+
+
 def flatten(image: np.ndarray, sigma: float, contrast: float) -> np.ndarray:
     """Remove texture finer than ``sigma`` px whose contrast, relative to the local brightness, is below ``contrast``.
 

@@ -11,6 +11,7 @@ is a JSON object with these keys:
 - ``size``: the largest image side, in px, that the style was trained for. Files of format 1 lack it.
 - ``frame_filter``: the fields of :class:`~tempcons.base.settings.frame_filter.FrameFilter`; a missing one has its
   default.
+- ``on_paper``: whether the generator's colours are projected onto paper and graphite; false if it is missing.
 """
 
 import operator
@@ -40,6 +41,7 @@ class StyleFile:
     frame_filter: FrameFilter | None  # None for plain differences, such as those trained from a text
     record: dict[str, str]  # the file's entry in a run's manifest
     size: int = DEFAULT_SIZE  # the side in px of the largest images that the style was trained for
+    on_paper: bool = False  # whether it is a drawing, whose generator must render no colour
 
 
 def save_style(
@@ -60,6 +62,7 @@ def save_style(
             scale = value.abs().amax((-3, -2, -1), keepdim=True).clamp_min(1e-4)
             tensors |= {name: (127 * value / scale).round().to(torch.int8), name + SCALE: scale}
     config = {"format": FORMAT, "family": family, "size": size, "frame_filter": asdict(frame_filter)}
+    config["on_paper"] = frame_filter.shading >= 1
     save_asset(path, tensors, STYLE_KIND, config, licence)
 
 
@@ -95,4 +98,4 @@ def decode_style(asset: Asset, family: str | None = None) -> StyleFile:
         }
     except (TypeError, KeyError) as error:
         raise WeightsError("edit", f"the style {name} is damaged ({error})", "learn it again") from error
-    return StyleFile(differences, frame_filter, asset.record, size)
+    return StyleFile(differences, frame_filter, asset.record, size, config.get("on_paper") is True)

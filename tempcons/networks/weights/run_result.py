@@ -66,7 +66,7 @@ class ResultFile:
         """Give the original generator the tuned weights, and freeze it; InputError if it is another generator."""
         changed = self.changed_weights()
         if isinstance(original, FaceGenerator):
-            original.adopt_fitted_buffers(changed)
+            original.adopt_buffers(changed)
             original.late_fields = self.header["late_fields"] or original.late_fields
         if problem := _mismatch(tensors_of(original), changed, _with_plain_names(self.header["unchanged"])):
             finding = f"{self.path} was made with another generator: {problem}"

@@ -58,7 +58,5 @@ def _build(config: dict[str, Any], tensors: dict[str, Tensor]) -> FaceGenerator:
     [(kind, settings)] = config.items()
     channels = {int(side): count for side, count in settings["channels"].items()}  # JSON has keys as strings
     generator = NETWORKS[kind](**settings | {"channels": channels})
-    for name in dict(generator.noises.named_buffers()):
-        setattr(generator.noises, name, tensors[f"noises.{name}"].cpu())  # a fitted noise map has another shape
-    generator.motion = tensors["motion"].cpu().clone() if "motion" in tensors else None
+    generator.adopt_buffers(tensors)
     return generator
