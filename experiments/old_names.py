@@ -1,4 +1,4 @@
-"""Backward compatibility: the scripts' names in earlier releases, where they were all in this folder."""
+"""Backward compatibility: the scripts' names in earlier releases, most of which had them all in this folder."""
 
 from importlib.abc import MetaPathFinder
 from importlib.machinery import ModuleSpec
@@ -12,11 +12,14 @@ FOLDERS = {
     "benchmarks": "bench bench_page compare_deflicker drawn_keyframes filter_sheet keyframes paint_drift quality",
     "weights": """
         bake_filters confine_directions find_directions fit_attributes fit_encoder fit_head fit_parser fit_readouts
-        fit_style fit_template fit_thumbnail fit_words generated_faces sketch_look text_look
+        fit_style fit_template fit_thumbnail fit_words generated_faces sketch_look
     """,
 }
 SCRIPTS = {name: f"{folder}/{name}" for folder, names in FOLDERS.items() for name in names.split()}
 SCRIPTS |= {f"judge_{name}": f"benchmarks/judges/{name}" for name in ("edits", "prompts", "styles", "words")}
+SCRIPTS |= dict.fromkeys(["text_look", "weights.text_look", "weights.pixar_style"], "weights/text_style")
+# The arguments that a script needs to do what it did under an old name.
+IMPLIED_ARGUMENTS = {"experiments.weights.pixar_style": ["--style=pixar"]}
 # Tables of ``make figures``, and those that have their rows now.
 FORMER_TABLES = {"comparison": ("table1", "table2")}
 

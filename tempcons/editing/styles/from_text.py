@@ -141,17 +141,24 @@ class VideoStyleTraining(TextTraining):
 
 
 def train_for_video(
-    editor: TrainedEditor, steps: int, context: Context, module_type: type[VideoStyleTraining] = VideoStyleTraining
+    editor: TrainedEditor,
+    steps: int,
+    context: Context,
+    module_type: type[VideoStyleTraining] = VideoStyleTraining,
+    **options: Any,
 ) -> Asset:
     """Train the style in ``editor.trained`` for so many further steps. The result is cached for all clips.
+
+    Args:
+        options: further arguments of ``module_type``.
 
     Raises:
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
     training = replace(editor.training, steps=steps, lr=LR_FRACTION * editor.training.lr)
     people = generate_people(steps * training.batch, context)
-    start = editor.trained.tensors
-    return train_towards_text(replace(editor, training=training), module_type, context, people=people, start=start)
+    options |= {"people": people, "start": editor.trained.tensors}
+    return train_towards_text(replace(editor, training=training), module_type, context, **options)
 
 
 def fit_noise(generator: NoisyGenerator, code: Tensor, window: Window, target: Tensor, mask: Tensor) -> None:

@@ -4,7 +4,7 @@ import numpy as np
 import pytest
 import torch
 
-from experiments.weights.pixar_style import cold_loss, tint_loss
+from experiments.weights.own_colours import cold_loss, lilac_loss, tint_loss
 from tempcons.editing.styles.likeness import FaceView, eye_region, fine_grid_loss, structure_loss, tone_loss
 from tempcons.faces import mesh
 
@@ -65,6 +65,13 @@ def test_an_eye_may_turn_white_or_stay_blue_but_not_turn_blue():
     eye = torch.ones(1, 1)
     assert cold_loss(skin, white, eye) == cold_loss(blue, blue, eye) == 0
     assert cold_loss(skin, blue, eye).item() == pytest.approx(0.6)
+
+
+def test_lips_may_turn_pink_but_not_lilac():
+    plain, pink, lilac = torch.tensor([[0.4, 0, 0], [0.7, -0.3, -0.1], [0.4, 0, 0.3]])[:, None, :, None, None]
+    lips = torch.ones(1, 1)
+    assert lilac_loss(plain, pink, lips) == lilac_loss(lilac, lilac, lips) == 0
+    assert lilac_loss(plain, lilac, lips) > 0.1
 
 
 def test_skin_may_get_darker_but_not_redder():
