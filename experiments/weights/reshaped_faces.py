@@ -13,15 +13,16 @@ from tempcons.base.arrays import blur, pixel_grid, sample
 from tempcons.compositing.image_ops import grown, ramp
 from tempcons.editing.styles.portrait import GRID
 from tempcons.faces import mesh
-from tempcons.faces.raster import silhouette
+from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 
-NOSE, CHIN, EAR_ROOTS = [1, 2, 98, 327], [152, 17], [234, 454]  # indices of the mesh's points
+NOSE, CHIN, EAR_ROOTS = [4, 5, 195], [152, 17], [234, 454]  # indices of the mesh's points
 EYE_REACH, NOSE_REACH, CHIN_REACH = 0.27, 0.25, 0.55  # the sigmas of the warps around them, in eye distances
 # The ears come from a band across the head. It fades in and out over these distances below their roots, in eye
 # distances.
 ABOVE_EARS, BELOW_EARS = (-1.15, -0.9), (0.6, 0.85)
 FACE_INSET_PX, EAR_INSET_PX = 6, 12  # how far within the face's outline the two seams lie
+LID_MARGIN_PX = 14  # how far the lids reach beyond the contour of an eye
 SEAM_SIGMA_PX = 6.5
 
 
@@ -54,6 +55,13 @@ def with_proportions(image: np.ndarray, points: np.ndarray, proportions: Proport
 def with_face(image: np.ndarray, styled: np.ndarray, points: np.ndarray) -> np.ndarray:
     """Return an image with the face of ``styled``. A style from a text also changes hair and clothes."""
     return image + _face_mask(points, FACE_INSET_PX)[..., None] * (styled - image)
+
+
+def with_eyes(image: np.ndarray, other: np.ndarray, points: np.ndarray) -> np.ndarray:
+    """Return an image with the eyes and lids of another."""
+    eyes = np.maximum(fill_polygon(points[mesh.LEFT_EYE], GRID), fill_polygon(points[mesh.RIGHT_EYE], GRID))
+    lids = blur(grown(eyes > 0, LID_MARGIN_PX).astype(np.float32), SEAM_SIGMA_PX)
+    return image + lids[..., None] * (other - image)
 
 
 def with_ears(image: np.ndarray, eared: np.ndarray, points: np.ndarray) -> np.ndarray:

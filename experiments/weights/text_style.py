@@ -29,9 +29,11 @@ from torch.utils.data import DataLoader, TensorDataset
 from experiments.old_names import IMPLIED_ARGUMENTS
 from experiments.weights.generated_faces import LICENCE
 from experiments.weights.own_colours import OwnColoursTraining
+from experiments.weights.painted_blinks import PaintedBlinkTraining, with_closed_lids
 from experiments.weights.real_people import invert_real_people
-from experiments.weights.reshaped_faces import Proportions, with_ears, with_face, with_proportions
+from experiments.weights.reshaped_faces import Proportions, with_ears, with_eyes, with_face, with_proportions
 from tempcons.api import compose, setting
+from tempcons.base.arrays import blur
 from tempcons.base.cache import Cache
 from tempcons.base.cache.code_hash import hash_function
 from tempcons.base.runtime.progress import track
@@ -46,7 +48,6 @@ from tempcons.editing.styles.generated import NoisyGenerator, blinks, generate_p
 from tempcons.editing.styles.inverted import InvertedFrame, InvertedPeople, render_inverted
 from tempcons.editing.styles.learn import DETAIL_SHARPENING, EPOCH_STEPS
 from tempcons.editing.styles.portrait import PortraitFolder
-from tempcons.editing.styles.training import StyleTraining
 from tempcons.networks.context import Context
 from tempcons.networks.family import load_family
 from tempcons.networks.training.fit import fit
@@ -55,11 +56,13 @@ from tempcons.networks.weights.assets import load_asset, save_asset
 from tempcons.run.preflight import prepare_run
 
 Differences = dict[str, Tensor]
+Training = PaintedBlinkTraining | DetailTraining
 
 TEXT_LAYERS = "blocks.2.", "blocks.3.", "blocks.4."  # the layers from 32 to 128 px, which CLIP trains
 # The bilateral filter that removes grain from the targets at 512 px: its sigmas in grey levels and in px.
 GRAIN_LEVELS, GRAIN_PX = 25, 2
-BLINK_STRENGTH = 0.8  # more of the direction "closed_eyes", so that the lids of the generated people who blink meet
+# An unsharp mask on reshaped targets, with its blur in px. The generator learns to render them softer than they are.
+SHARPENING, SHARPENING_SIGMA = 0.35, 2.5
 
 
 @dataclass(frozen=True)
@@ -86,21 +89,22 @@ RECIPES = {
         FrameFilter(smoothing=0.12),
         start="nada_pixar",
         make_up=True,
-        proportions=Proportions(eyes=1.4, nose=0.8, chin=0.9),
-        shape_steps=1000,
-        detail_steps=400,
-        people=160,
+        strength=1.25,
+        proportions=Proportions(eyes=1.45, nose=0.77, chin=0.88),
+        shape_steps=1750,
+        detail_steps=700,
+        people=240,
     ),
     "elf": Recipe(
         "Tolkien elf",
         FrameFilter(smoothing=0.06, saturation=0.75),
         video_steps=0,
-        strength=0.55,
-        proportions=Proportions(chin=0.92),
+        strength=0.6,
+        proportions=Proportions(eyes=1.12, nose=0.92, chin=0.88),
         ears="nada_elf",
-        shape_steps=1000,
-        detail_steps=400,
-        people=160,
+        shape_steps=1750,
+        detail_steps=700,
+        people=240,
     ),
 }
 
@@ -112,17 +116,22 @@ def bundled(name: str) -> Differences:
 
 def train_text(recipe: Recipe, editor: TextStyle, context: Context) -> Differences:
     """Return the differences that CLIP gives the generator."""
+    start = bundled(recipe.start) if recipe.start else {}
     if recipe.start is None:
-        start: Differences = {}
         editor = editor.prepare(context)
     else:
-        start = bundled(recipe.start)
         tensors = {name: value for name, value in start.items() if name.startswith(TEXT_LAYERS)}
         editor = replace(editor, trained=replace(load_asset(recipe.start), tensors=tensors))
     trained = editor.trained
     if recipe.video_steps:
         trained = train_for_video(editor, recipe.video_steps, context, OwnColoursTraining, make_up=recipe.make_up)
-    return {name: recipe.strength * value for name, value in (start | trained.tensors).items()}
+    return at_strength(start, trained.tensors, recipe.strength)
+
+
+def at_strength(start: Differences, trained: Differences, strength: float) -> Differences:
+    """Scale what a training has changed. ``start`` lacks the layers that began with the generator's own weights."""
+    scaled = {name: strength * value + (1 - strength) * start.get(name, 0) for name, value in trained.items()}
+    return start | scaled
 
 
 def render_targets(
@@ -158,37 +167,41 @@ def render_targets(
                 else:
                     generator.select(number)
                 images[name] = generator.render(codes[[number]])
-            replace(person, pixels=compose_target(recipe, images, person.points)).save(folder, number)
+            is_blinking = frames[number].blinks if frames else blinks(number)
+            replace(person, pixels=compose_target(recipe, images, person.points, is_blinking)).save(folder, number)
 
     depends = {
         "people": [people, codes, frames],
         "styles": styles,
         "recipe": [recipe.frame_filter, recipe.proportions],
-        "code": [hash_function(step) for step in (compose_target, with_face, with_ears, with_proportions)],
+        "code": [hash_function(step) for step in (compose_target, with_face, with_eyes, with_ears, with_proportions)],
     }
     return PortraitFolder(context.cache.get("style_targets", depends, make))
 
 
-def compose_target(recipe: Recipe, renderings: dict[str, np.ndarray], points: np.ndarray) -> np.ndarray:
+def compose_target(
+    recipe: Recipe, renderings: dict[str, np.ndarray], points: np.ndarray, is_blinking: bool
+) -> np.ndarray:
     """Return a person's target (CROP_PX, CROP_PX, 3) uint8, from their renderings and their mesh (468, 3)."""
     if not recipe.shape_steps:
         return cv2.bilateralFilter(renderings["styled"], -1, GRAIN_LEVELS, GRAIN_PX)
     images = {name: pixels / np.float32(255) for name, pixels in renderings.items()}
-    image = apply_filter(with_face(images["plain"], images["styled"], points), recipe.frame_filter)
+    image = with_face(images["plain"], images["styled"], points)
+    if is_blinking:  # a style smears the lashes of closed eyes, or paints an iris on the lids
+        image = with_eyes(image, images["plain"], points)
+    image = apply_filter(image, recipe.frame_filter)
     if recipe.ears:
         image = with_ears(image, images["eared"], points)
     image = with_proportions(image, points, recipe.proportions)
-    return np.rint(255 * image).astype(np.uint8)
+    image += SHARPENING * (image - blur(image, SHARPENING_SIGMA))
+    return np.rint(255 * image.clip(0, 1)).astype(np.uint8)
 
 
 def train_on_targets(recipe: Recipe, style: Differences, real: InvertedPeople | None, context: Context) -> Differences:
     """Return the finished differences of a style that CLIP has trained. Half of the steps show the ``real`` people."""
     family = context.family
     people = generate_people(recipe.people, context)
-    codes = people.codes
-    if recipe.shape_steps:
-        is_blinking = torch.tensor([blinks(number) for number in range(len(people))])[:, None, None]
-        codes = codes + BLINK_STRENGTH * is_blinking * load_asset("directions").tensors["closed_eyes"]
+    codes = with_closed_lids(people.codes) if recipe.shape_steps else people.codes
     targets = render_targets(recipe, style, people, codes, context)
     inverted = None
     if real is not None:
@@ -196,7 +209,7 @@ def train_on_targets(recipe: Recipe, style: Differences, real: InvertedPeople | 
         real_targets = render_targets(recipe, style, real, real_codes, context, real.frames)
         inverted = InvertedPeople(real_targets.folder, real.frames)
 
-    def train(kind: type[StyleTraining | DetailTraining], stage: str, steps: int, start: Differences) -> Differences:
+    def train(kind: type[Training], stage: str, steps: int, start: Differences) -> Differences:
         def make(folder: Path) -> None:
             module = kind(family.stylegan("a style"), codes, targets, family.perceptual, steps, context.seed, inverted)
             module.add_differences(start)
@@ -205,11 +218,13 @@ def train_on_targets(recipe: Recipe, style: Differences, real: InvertedPeople | 
             save_file(module.differences(), folder / "differences.safetensors")
 
         depends = {"targets": [targets, inverted], "codes": codes, "start": start, "steps": steps, "seed": context.seed}
+        depends["code"] = hash_function(kind)
         return load_file(context.cache.get(stage, depends, make, resumable=True) / "differences.safetensors")
 
     if recipe.shape_steps:
         # Ears take far longer to learn than a face does, so the training starts from the style that has them.
-        style = train(StyleTraining, "style", recipe.shape_steps, bundled(recipe.ears) if recipe.ears else style)
+        start = bundled(recipe.ears) if recipe.ears else style
+        style = train(PaintedBlinkTraining, "style", recipe.shape_steps, start)
     return train(DetailTraining, "style_detail", recipe.detail_steps, style)
 
 
