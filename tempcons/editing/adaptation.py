@@ -3,11 +3,8 @@
 import copy
 from typing import TypeVar
 
-import torch
-
-from tempcons.compositing.style_layer.frame_filter import paper_projection
 from tempcons.editing.editor import Edit
-from tempcons.editing.styles.file import StyleFile, decode_style
+from tempcons.editing.styles.file import StyleFile, decode_style, drawing_colours
 from tempcons.errors import WeightsError
 from tempcons.networks.generator import FaceGenerator, require_stylegan
 from tempcons.networks.image_generator import ImageGenerator
@@ -42,8 +39,7 @@ def add_difference(generator: Generator, asset: Asset | StyleFile, strength: flo
         state[name].add_(strength * value)
     if style.on_paper and strength > 0:
         drawing = require_stylegan(edited, "a style")
-        colour_map = torch.eye(3, 4).lerp(torch.from_numpy(paper_projection()), min(strength, 1.0))
-        drawing.colour_map = colour_map.to(drawing.input.input)
+        drawing.colour_map = drawing_colours(strength).to(drawing.input.input)
     return edited
 
 

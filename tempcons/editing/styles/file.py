@@ -22,6 +22,7 @@ import torch
 from torch import Tensor
 
 from tempcons.base.settings.frame_filter import FrameFilter
+from tempcons.compositing.style_layer.frame_filter import paper_projection
 from tempcons.errors import WeightsError
 from tempcons.networks.weights.arrays import STYLE_KIND, holds_style
 from tempcons.networks.weights.assets import Asset, read_asset, save_asset
@@ -42,6 +43,11 @@ class StyleFile:
     record: dict[str, str]  # the file's entry in a run's manifest
     size: int = DEFAULT_SIZE  # the side in px of the largest images that the style was trained for
     on_paper: bool = False  # whether it is a drawing, whose generator must render no colour
+
+
+def drawing_colours(strength: float) -> Tensor:
+    """Return the affine map (3, 4) on the colours of a drawing's generator. From strength 1 on, it leaves no colour."""
+    return torch.eye(3, 4).lerp(torch.from_numpy(paper_projection()), min(strength, 1.0))
 
 
 def save_style(
