@@ -18,14 +18,18 @@ from tempcons.networks.mobile_stylegan import HEAD_SIZE
 from tempcons.networks.weights.assets import load_asset
 
 EXTRA_STRENGTH = 0.8  # more of the direction "closed_eyes" than a generated person has, so that their lids meet
-PAINTED_EVERY = 7  # every seventh step shows a painted blink; an even number would replace only generated people
-PAINTED_FRACTIONS = 0.4, 0.9  # the range of the fraction of a blink that the code lacks
+GLASSES_EVERY = 3  # every third person who blinks gets glasses, behind which an inversion closes the eyes least
+PAINTED_EVERY = 5  # every fifth step shows a painted blink; an even number would replace only generated people
+PAINTED_FRACTIONS = 0.5, 1.1  # the range of the fraction of a blink that the code lacks
 
 
 def with_closed_lids(codes: Tensor) -> Tensor:
     """Return the codes (N, L, D) of generated people, with the eyes of those who blink fully closed."""
     is_blinking = torch.tensor([blinks(number) for number in range(len(codes))])
-    return codes + EXTRA_STRENGTH * is_blinking[:, None, None] * load_asset("directions").tensors["closed_eyes"]
+    has_glasses = is_blinking & (is_blinking.cumsum(0) % GLASSES_EVERY == 0)
+    directions = load_asset("directions").tensors
+    closed = codes + EXTRA_STRENGTH * is_blinking[:, None, None] * directions["closed_eyes"]
+    return closed + has_glasses[:, None, None] * directions["eyeglasses"]
 
 
 class PaintedBlinkTraining(StyleTraining):

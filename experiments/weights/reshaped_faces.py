@@ -8,48 +8,72 @@ from dataclasses import dataclass
 
 import cv2
 import numpy as np
+from scipy.interpolate import RBFInterpolator
 
-from tempcons.base.arrays import blur, pixel_grid, sample
+from tempcons.base.arrays import blur, pixel_grid, resized, sample
 from tempcons.compositing.image_ops import grown, ramp
 from tempcons.editing.styles.portrait import GRID
 from tempcons.faces import mesh
-from tempcons.faces.raster import fill_polygon, silhouette
+from tempcons.faces.raster import fill_contours, silhouette
 from tempcons.faces.template import load_template
 
-NOSE, CHIN, EAR_ROOTS = [4, 5, 195], [152, 17], [234, 454]  # indices of the mesh's points
-EYE_REACH, NOSE_REACH, CHIN_REACH = 0.27, 0.25, 0.55  # the sigmas of the warps around them, in eye distances
+NOSE, EAR_ROOTS = [1, 2, 5, 98, 327, 48, 278], [234, 454]  # indices of the mesh's points
+BETWEEN_BROWS = [109, 10, 338, 336, 285, 417, 6, 193, 55, 107]  # a contour of the mesh
+JAW_RAMP = 0.4, 1.6  # the jaw narrows over these distances below the eyes, in eye distances
+STILL_RING = 1.7  # the image doesn't move on the face's outline, enlarged by this factor
+FIELD_STEP_PX = 4  # the warp is solved on a grid of this spacing
 # The ears come from a band across the head. It fades in and out over these distances below their roots, in eye
 # distances.
 ABOVE_EARS, BELOW_EARS = (-1.15, -0.9), (0.6, 0.85)
 FACE_INSET_PX, EAR_INSET_PX = 6, 12  # how far within the face's outline the two seams lie
-LID_MARGIN_PX = 14  # how far the lids reach beyond the contour of an eye
+LID_MARGIN_PX, LIP_MARGIN_PX = 14, 6  # how far a transferred eye or mouth reaches beyond its contour
+LINE_PX = 17  # the side of the median filter that removes frown lines
 SEAM_SIGMA_PX = 6.5
 
 
 @dataclass(frozen=True)
 class Proportions:
-    """Factors on the sizes of a face's parts. They hold at a part's centre, and fade towards its surroundings."""
+    """Factors on the sizes of a face's parts."""
 
-    eyes: float = 1.0
+    eyes: tuple[float, float] = 1.0, 1.0  # their width and height
     nose: float = 1.0
-    chin: float = 1.0
+    jaw: float = 1.0  # its width at the chin
+    length: float = 1.0  # of the face below the eyes
 
 
 def with_proportions(image: np.ndarray, points: np.ndarray, proportions: Proportions) -> np.ndarray:
-    """Magnify or shrink the parts of a face by a smooth warp."""
-    eye_distance = load_template().pose_of(points).scale
-    parts = (
-        (mesh.LEFT_EYE, proportions.eyes, EYE_REACH),
-        (mesh.RIGHT_EYE, proportions.eyes, EYE_REACH),
-        (NOSE, proportions.nose, NOSE_REACH),
-        (CHIN, proportions.chin, CHIN_REACH),
+    """Move the contours of a face to other proportions. A thin-plate spline moves the pixels between them."""
+    before = points[:, :2]
+    after = _reshaped(points, proportions)
+    contours = np.unique(
+        [*mesh.LEFT_EYE, *mesh.RIGHT_EYE, *np.ravel(mesh.BROWS), *NOSE, *mesh.OUTER_LIPS, *mesh.OUTLINE]
     )
-    positions = pixel_grid(GRID)
-    for indices, factor, reach in parts:
-        offsets = pixel_grid(GRID) - points[indices, :2].mean(0)
-        squared_distances = np.square(offsets / (reach * eye_distance)).sum(2, keepdims=True)
-        positions += (1 / factor - 1) * offsets * np.exp(-squared_distances / 2)
-    return sample(image, positions, cv2.INTER_LANCZOS4).clip(0, 1)
+    ring = before.mean(0) + STILL_RING * (before[mesh.OUTLINE] - before.mean(0))
+    places = np.vstack([after[contours], ring])
+    offsets = np.vstack([(before - after)[contours], np.zeros_like(ring)])
+    spline = RBFInterpolator(places, offsets, smoothing=10)
+    grid = pixel_grid(GRID)
+    coarse = resized(grid, [side // FIELD_STEP_PX for side in GRID])
+    field = spline(coarse.reshape(-1, 2)).reshape(coarse.shape).astype(np.float32)
+    return sample(image, grid + resized(field, GRID), cv2.INTER_LANCZOS4).clip(0, 1)
+
+
+def _reshaped(points: np.ndarray, proportions: Proportions) -> np.ndarray:
+    """Return where the points (468, 2) of a face's contours lie with these proportions."""
+    left, right = (points[eye, :2].mean(0) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE))
+    x, y = (right - left) / np.linalg.norm(right - left)
+    axes = np.array([[x, y], [-y, x]]) * load_template().pose_of(points).scale
+    origin = (left + right) / 2
+    face = (points[:, :2] - origin) @ np.linalg.inv(axes)  # across and down, in eye distances
+    below = face[:, 1].clip(0)
+    face[:, 0] += (proportions.jaw - 1) * ramp(below, JAW_RAMP) * (face[:, 0] - face[mesh.OUTER_LIPS, 0].mean())
+    face[:, 1] += (proportions.length - 1) * below
+    face[NOSE] += (proportions.nose - 1) * (face[NOSE] - face[NOSE].mean(0))
+    for eye in mesh.LEFT_EYE, mesh.RIGHT_EYE:
+        # An eye grows outwards from a point near its inner corner, or it would pinch the nose.
+        inner = face[eye][np.abs(face[eye, 0]).argmin()]
+        face[eye] += np.subtract(proportions.eyes, 1) * (face[eye] - (inner + face[eye].mean(0)) / 2)
+    return origin + face @ axes
 
 
 def with_face(image: np.ndarray, styled: np.ndarray, points: np.ndarray) -> np.ndarray:
@@ -59,9 +83,23 @@ def with_face(image: np.ndarray, styled: np.ndarray, points: np.ndarray) -> np.n
 
 def with_eyes(image: np.ndarray, other: np.ndarray, points: np.ndarray) -> np.ndarray:
     """Return an image with the eyes and lids of another."""
-    eyes = np.maximum(fill_polygon(points[mesh.LEFT_EYE], GRID), fill_polygon(points[mesh.RIGHT_EYE], GRID))
-    lids = blur(grown(eyes > 0, LID_MARGIN_PX).astype(np.float32), SEAM_SIGMA_PX)
-    return image + lids[..., None] * (other - image)
+    return _blend(image, other, fill_contours(points, [mesh.LEFT_EYE, mesh.RIGHT_EYE], GRID), LID_MARGIN_PX)
+
+
+def with_mouth(image: np.ndarray, other: np.ndarray, points: np.ndarray) -> np.ndarray:
+    """Return an image with the lips and teeth of another."""
+    return _blend(image, other, fill_contours(points, [mesh.OUTER_LIPS], GRID), LIP_MARGIN_PX)
+
+
+def without_frown(image: np.ndarray, points: np.ndarray) -> np.ndarray:
+    """Remove the lines between the brows."""
+    smooth = cv2.medianBlur(np.rint(255 * image).astype(np.uint8), LINE_PX) / np.float32(255)
+    return _blend(image, smooth, fill_contours(points, [BETWEEN_BROWS], GRID), 1)
+
+
+def _blend(image: np.ndarray, other: np.ndarray, region: np.ndarray, margin: int) -> np.ndarray:
+    opacity = blur(grown(region > 0, margin).astype(np.float32), SEAM_SIGMA_PX)
+    return image + opacity[..., None] * (other - image)
 
 
 def with_ears(image: np.ndarray, eared: np.ndarray, points: np.ndarray) -> np.ndarray:

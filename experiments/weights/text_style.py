@@ -31,7 +31,15 @@ from experiments.weights.generated_faces import LICENCE
 from experiments.weights.own_colours import OwnColoursTraining
 from experiments.weights.painted_blinks import PaintedBlinkTraining, with_closed_lids
 from experiments.weights.real_people import invert_real_people
-from experiments.weights.reshaped_faces import Proportions, with_ears, with_eyes, with_face, with_proportions
+from experiments.weights.reshaped_faces import (
+    Proportions,
+    with_ears,
+    with_eyes,
+    with_face,
+    with_mouth,
+    with_proportions,
+    without_frown,
+)
 from tempcons.api import compose, setting
 from tempcons.base.arrays import blur
 from tempcons.base.cache import Cache
@@ -76,6 +84,8 @@ class Recipe:
     make_up: bool = False  # see :class:`OwnColoursTraining`
     strength: float = 1.0  # a factor on what CLIP has changed
     proportions: Proportions = field(default_factory=Proportions)
+    own_mouth: bool = False  # the targets keep the person's lips and teeth
+    frown: bool = True  # the targets keep the lines between the brows
     ears: str | None = None  # the bundled style whose ears this one gets
     shape_steps: int = 0  # steps that learn the proportions and ears
     detail_steps: int = 200
@@ -90,8 +100,9 @@ RECIPES = {
         start="nada_pixar",
         make_up=True,
         strength=1.25,
-        proportions=Proportions(eyes=1.45, nose=0.77, chin=0.88),
-        shape_steps=1750,
+        proportions=Proportions(eyes=(1.28, 1.55), nose=0.82, jaw=0.86, length=0.88),
+        frown=False,
+        shape_steps=2500,
         detail_steps=700,
         people=240,
     ),
@@ -100,9 +111,10 @@ RECIPES = {
         FrameFilter(smoothing=0.06, saturation=0.75),
         video_steps=0,
         strength=0.6,
-        proportions=Proportions(eyes=1.12, nose=0.92, chin=0.88),
+        proportions=Proportions(eyes=(1.1, 1.12), nose=0.92, jaw=0.88),
+        own_mouth=True,
         ears="nada_elf",
-        shape_steps=1750,
+        shape_steps=2500,
         detail_steps=700,
         people=240,
     ),
@@ -173,8 +185,8 @@ def render_targets(
     depends = {
         "people": [people, codes, frames],
         "styles": styles,
-        "recipe": [recipe.frame_filter, recipe.proportions],
-        "code": [hash_function(step) for step in (compose_target, with_face, with_eyes, with_ears, with_proportions)],
+        "recipe": recipe,
+        "code": [hash_function(compose_target), hash_function(with_face)],
     }
     return PortraitFolder(context.cache.get("style_targets", depends, make))
 
@@ -189,10 +201,13 @@ def compose_target(
     image = with_face(images["plain"], images["styled"], points)
     if is_blinking:  # a style smears the lashes of closed eyes, or paints an iris on the lids
         image = with_eyes(image, images["plain"], points)
-    image = apply_filter(image, recipe.frame_filter)
+    if recipe.own_mouth:
+        image = with_mouth(image, images["plain"], points)
+    if not recipe.frown:
+        image = without_frown(image, points)
     if recipe.ears:
         image = with_ears(image, images["eared"], points)
-    image = with_proportions(image, points, recipe.proportions)
+    image = with_proportions(apply_filter(image, recipe.frame_filter), points, recipe.proportions)
     image += SHARPENING * (image - blur(image, SHARPENING_SIGMA))
     return np.rint(255 * image.clip(0, 1)).astype(np.uint8)
 
