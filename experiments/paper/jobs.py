@@ -18,7 +18,7 @@ from tempcons.video.clip import DEMO
 EXCERPT_FRAMES = 48
 # The first frame of each excerpt. It has speech, and a blink if the clip has one. All but the last are of RAVDESS.
 STARTS = {"elf_source": 22, "princess_source": 22, "ravdess_sad": 22, "ravdess_surprised": 28, "speaker": 50}
-# The clip of each edit. No style gets a clip whose published edit it was learned from.
+# The clip of each edit.
 OUT_OF_DOMAIN = {
     "nada_sketch": "speaker",
     "nada_pixar": "ravdess_surprised",

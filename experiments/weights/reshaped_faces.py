@@ -33,21 +33,20 @@ SEAM_SIGMA_PX = 6.5
 
 @dataclass(frozen=True)
 class Proportions:
-    """Factors on the sizes of a face's parts."""
+    """Factors on the sizes of a face's parts. The mouth stays in its place: a moved one loses lip sync."""
 
     eyes: tuple[float, float] = 1.0, 1.0  # their width and height
     nose: float = 1.0
+    bridge: float = 1.0  # the nose's distance from the eyes
     jaw: float = 1.0  # its width at the chin
-    length: float = 1.0  # of the face below the eyes
+    chin: float = 1.0  # its height below the lips
 
 
 def with_proportions(image: np.ndarray, points: np.ndarray, proportions: Proportions) -> np.ndarray:
     """Move the contours of a face to other proportions. A thin-plate spline moves the pixels between them."""
     before = points[:, :2]
     after = _reshaped(points, proportions)
-    contours = np.unique(
-        [*mesh.LEFT_EYE, *mesh.RIGHT_EYE, *np.ravel(mesh.BROWS), *NOSE, *mesh.OUTER_LIPS, *mesh.OUTLINE]
-    )
+    contours = np.unique(np.hstack([mesh.LEFT_EYE, mesh.RIGHT_EYE, *mesh.BROWS, NOSE, mesh.OUTER_LIPS, mesh.OUTLINE]))
     ring = before.mean(0) + STILL_RING * (before[mesh.OUTLINE] - before.mean(0))
     places = np.vstack([after[contours], ring])
     offsets = np.vstack([(before - after)[contours], np.zeros_like(ring)])
@@ -67,8 +66,9 @@ def _reshaped(points: np.ndarray, proportions: Proportions) -> np.ndarray:
     face = (points[:, :2] - origin) @ np.linalg.inv(axes)  # across and down, in eye distances
     below = face[:, 1].clip(0)
     face[:, 0] += (proportions.jaw - 1) * ramp(below, JAW_RAMP) * (face[:, 0] - face[mesh.OUTER_LIPS, 0].mean())
-    face[:, 1] += (proportions.length - 1) * below
+    face[:, 1] += (proportions.chin - 1) * (below - face[mesh.OUTER_LIPS, 1].max()).clip(0)
     face[NOSE] += (proportions.nose - 1) * (face[NOSE] - face[NOSE].mean(0))
+    face[NOSE, 1] += (proportions.bridge - 1) * face[NOSE, 1].mean()
     for eye in mesh.LEFT_EYE, mesh.RIGHT_EYE:
         # An eye grows outwards from a point near its inner corner, or it would pinch the nose.
         inner = face[eye][np.abs(face[eye, 0]).argmin()]

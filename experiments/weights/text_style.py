@@ -84,7 +84,6 @@ class Recipe:
     make_up: bool = False  # see :class:`OwnColoursTraining`
     strength: float = 1.0  # a factor on what CLIP has changed
     proportions: Proportions = field(default_factory=Proportions)
-    own_mouth: bool = False  # the targets keep the person's lips and teeth
     frown: bool = True  # the targets keep the lines between the brows
     ears: str | None = None  # the bundled style whose ears this one gets
     shape_steps: int = 0  # steps that learn the proportions and ears
@@ -100,7 +99,7 @@ RECIPES = {
         start="nada_pixar",
         make_up=True,
         strength=1.25,
-        proportions=Proportions(eyes=(1.28, 1.55), nose=0.82, jaw=0.86, length=0.88),
+        proportions=Proportions(eyes=(1.28, 1.55), nose=0.82, bridge=0.9, jaw=0.87, chin=0.72),
         frown=False,
         shape_steps=2500,
         detail_steps=700,
@@ -112,7 +111,6 @@ RECIPES = {
         video_steps=0,
         strength=0.6,
         proportions=Proportions(eyes=(1.1, 1.12), nose=0.92, jaw=0.88),
-        own_mouth=True,
         ears="nada_elf",
         shape_steps=2500,
         detail_steps=700,
@@ -201,8 +199,7 @@ def compose_target(
     image = with_face(images["plain"], images["styled"], points)
     if is_blinking:  # a style smears the lashes of closed eyes, or paints an iris on the lids
         image = with_eyes(image, images["plain"], points)
-    if recipe.own_mouth:
-        image = with_mouth(image, images["plain"], points)
+    image = with_mouth(image, images["plain"], points)  # a style spoils the teeth, and weakens speech
     if not recipe.frown:
         image = without_frown(image, points)
     if recipe.ears:

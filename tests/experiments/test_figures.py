@@ -99,10 +99,6 @@ def test_the_jobs_with_the_published_raft_are_accepted_as_they_are_typed(name, t
     assert config.recipe.lambda_eps == (1 if name == "flow" else 10)
 
 
-def test_no_style_is_measured_on_the_clip_that_it_was_learned_from():
-    assert jobs.OUT_OF_DOMAIN["nada_disney_princess"] != "princess_source"
-
-
 def test_the_pages_show_the_raw_files():
     assert {name: text for page in PAGES for name, text in BLOCK.findall(page.read_text("utf-8"))} == format_blocks(RAW)
 

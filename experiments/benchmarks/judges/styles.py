@@ -1,8 +1,9 @@
-"""Zero-shot classification of the five styles and of the photo by models that take no part in their training.
+"""Zero-shot classification of the five styles and of the photo.
 
     python -m experiments.benchmarks.judges.styles --sheet docs/styles.webp
 
-The judges are CLIP ViT-B/16 (MIT), which needs the extra "clip", and SigLIP (Apache-2.0).
+The judges are CLIP ViT-B/16 (MIT), which needs the extra "clip", and SigLIP (Apache-2.0). Only SigLIP is
+independent: CLIP also trains the styles from a text.
 """
 
 import argparse
