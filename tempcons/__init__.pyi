@@ -3,15 +3,11 @@
 from . import api as api, errors as errors  # not public, but code from before 1.0 uses them without an import
 from .api import (
     Result as Result,
-    apply as apply,
     compose as compose,
     edit as edit,
-    frame as frame,
-    paint as paint,
     run_pipeline as run_pipeline,
     steady as steady,
 )
-from .compositing.filter_file import save_filter as save_filter
 from .compositing.layer import Layer as Layer
 from .compositing.renderer import Renderer as Renderer
 from .compositing.viewport import Viewport as Viewport
@@ -41,7 +37,9 @@ from .networks.weights.flow import pretrained_raft as pretrained_raft
 from .run.baselines.interface import Baseline as Baseline
 from .run.sweep.page import draw_pareto as draw_pareto, write_sweep_page as write_sweep_page
 from .run.sweep.results import read_jobs as read_jobs, read_metrics as read_metrics
-from .tools.filters.catalogue import find_filter as find_filter
+from .studio.api import apply as apply, frame as frame, paint as paint
+from .studio.filters.catalogue import find_filter as find_filter
+from .studio.filters.file import save_filter as save_filter
 from .video.buffer import RgbBuffer as RgbBuffer
 
 __version__: str

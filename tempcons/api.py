@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import dataclass
 from os import PathLike
 from pathlib import Path
@@ -16,8 +15,6 @@ from tempcons.errors import ConfigError
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
     from tempcons.run.config import Config
-    from tempcons.tools.filters.batch import Applied
-    from tempcons.tools.keyframes.run import Painted
 
 Video = TypeVar("Video")
 
@@ -176,81 +173,6 @@ def steady(*arguments: Any, folder: str | Path | None = None) -> Any:
         video, metrics = run(str(edited), None if original is None else str(original), output_folder, config)
     print_reused(reused)
     return Result(output_folder, video, output_folder / "report.html", metrics, tuple(reused))
-
-
-@preserve_environment()
-def apply(
-    filters: str | Path | Sequence[str | Path], clips: str | Path | Sequence[str | Path], *settings: str
-) -> list[Applied]:
-    """Apply filters to videos and photos, as ``tempcons apply FILTER... CLIP...`` does.
-
-    Args:
-        filters: names of ready-made filters, such as "beard", or filter files.
-        clips: videos, photos, and folders of them.
-        settings: as on the command line: "strength=1.3", "from=2s", "align.face=all", "output.root=FOLDER".
-
-    Returns:
-        The outcome for each file: its ``result``, or its ``error``. A file that fails doesn't stop the others.
-
-    Raises:
-        TempconsError: an invalid filter or setting.
-
-    Example:
-        >>> import tempcons
-        >>> [outcome] = tempcons.apply(["older", "glasses"], "talk.mp4", "strength=1.3")  # doctest: +SKIP
-        >>> print(outcome.error or outcome.result)  # doctest: +SKIP
-    """
-    from tempcons.compositing.filter import stack
-    from tempcons.tools.filters.batch import apply_to_all
-    from tempcons.tools.filters.catalogue import find_filter
-    from tempcons.tools.filters.settings import parse_settings
-
-    names = [filters] if isinstance(filters, str | Path) else filters
-    paths = [clips] if isinstance(clips, str | Path) else clips
-    stacked = stack([find_filter(str(name)) for name in names])
-    return list(apply_to_all(stacked, [Path(path).expanduser() for path in paths], parse_settings(settings)))
-
-
-@preserve_environment()
-def frame(clip: str | Path, *settings: str) -> list[Path]:
-    """Write a good frame to paint on, as ``tempcons frame CLIP`` does. Return the image files.
-
-    Args:
-        settings: as on the command line: "poses=true", "frame=4.5s", "align.face=1", "output.root=FOLDER".
-
-    Raises:
-        TempconsError: invalid input or settings.
-
-    Example:
-        >>> import tempcons
-        >>> [picture] = tempcons.frame("talk.mp4", "frame=4.5s")  # doctest: +SKIP
-    """
-    from tempcons.tools.keyframes.canvas import write_frames
-    from tempcons.tools.keyframes.settings import FRAME_SETTINGS, parse_paint_settings
-
-    return write_frames(Path(clip).expanduser(), parse_paint_settings(settings, FRAME_SETTINGS))
-
-
-@preserve_environment()
-def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settings: str) -> Painted:
-    """Propagate the edit of a frame to the whole clip, as ``tempcons paint CLIP PICTURE...`` does.
-
-    Args:
-        pictures: painted or restyled frames, transparent layers with only the paint, or folders of them.
-        settings: those of :func:`apply`, "frame=ID" for a layer, and "restyled=true" or "restyled=false".
-
-    Raises:
-        TempconsError: invalid input, such as a picture that is not a frame of the clip.
-
-    Example:
-        >>> import tempcons
-        >>> tempcons.paint("talk.mp4", "frame_with_hat.png")  # doctest: +SKIP
-    """
-    from tempcons.tools.keyframes import run
-    from tempcons.tools.keyframes.settings import PAINT_COMMAND_SETTINGS, parse_paint_settings
-
-    paths = [Path(path).expanduser() for path in ([pictures] if isinstance(pictures, str | Path) else pictures)]
-    return run.paint(Path(clip).expanduser(), paths, parse_paint_settings(settings, PAINT_COMMAND_SETTINGS))
 
 
 def compose(*settings: str) -> Config:

@@ -15,8 +15,7 @@ from tempcons.base.runtime.folder_claim import claim_folder
 from tempcons.base.runtime.new_files import new_folder
 from tempcons.base.runtime.process_state import preserve_training_state
 from tempcons.base.runtime.progress import show_progress
-from tempcons.base.runtime.run_files import REPORT, files_of_run
-from tempcons.base.runtime.run_folder import RESULT_FILE
+from tempcons.base.runtime.run_files import REPORT, RESULT_FILE, files_of_run
 from tempcons.errors import InputError
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow

@@ -21,8 +21,11 @@ from tempcons.editing import editors
 from tempcons.editing.inversion import methods
 from tempcons.networks.training.logger_settings import WandbConfig
 from tempcons.run.config import Config
+from tempcons.studio import edits as studio_edits
+from tempcons.studio.example_styles.editor import ExampleStyle
+from tempcons.studio.prompts.editor import Prompt
 
-README, REFERENCE = ROOT / "README.md", ROOT / "docs" / "reference.md"
+README, REFERENCE, STUDIO = ROOT / "README.md", ROOT / "docs" / "reference.md", ROOT / "docs" / "studio.md"
 PAGES = [README, ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
 CODE_BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
 SOURCE_SUFFIXES = (".py", ".yaml", ".js", ".html", ".toml")
@@ -83,7 +86,7 @@ def setting_names(kind: Any, prefix: str = "") -> Iterator[str]:
 
 
 COMPONENTS = {
-    "edit.": [getattr(editors, name) for name in editors.__all__],
+    "edit.": [*filter(dataclasses.is_dataclass, vars(editors).values()), ExampleStyle, Prompt, studio_edits.StudioEdit],
     "inversion.": [methods.Encoder, methods.Projection, methods.Joint, methods.PTI],
     "logger.": [WandbConfig],
 }
@@ -98,7 +101,7 @@ def is_within(setting: str, name: str) -> bool:
 def reference_rows(first_column: str) -> list[dict[str, list[str]]]:
     """Return the inline code in each cell, by column, of the reference's tables that start with this column."""
     rows = []
-    for table in re.findall(rf"^\| {first_column} \|.*\n(?:\|.*\n)+", read(REFERENCE), re.MULTILINE):
+    for table in re.findall(rf"^\| {first_column} \|.*\n(?:\|.*\n)+", read(REFERENCE) + read(STUDIO), re.MULTILINE):
         header, _, *body = ([cell.strip() for cell in line.strip("|").split("|")] for line in table.splitlines())
         rows += [dict(zip(header, map(inline_code, cells), strict=True)) for cells in body]
     assert rows
@@ -159,5 +162,5 @@ def test_reference_and_help_list_exactly_the_subcommands_and_their_flags():
     in_help = re.findall(r"^ *\$\{program:\} (\w+) ", read(CONF / "hydra" / "help" / "tempcons.yaml"), re.MULTILINE)
     assert set(rows) == set(in_help) == set(commands.names())
     for name, options in rows.items():
-        flags = re.findall(r'\("(--[\w-]+)"', read(ROOT / "tempcons" / "commands" / f"{name}.py"))
+        flags = re.findall(r'\("(--[\w-]+)"', read(ROOT / f"{commands.names()[name].replace('.', '/')}.py"))
         assert {option for option in options if option.startswith("--")} == set(flags), name

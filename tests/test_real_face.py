@@ -9,7 +9,6 @@ import torch
 from composed import parsed
 
 from tempcons.api import compose
-from tempcons.app.editor import FrameEditor
 from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames
 from tempcons.errors import InputError
@@ -22,8 +21,10 @@ from tempcons.networks.family import load_family
 from tempcons.run.metrics.delivered import FaceScorer
 from tempcons.run.person import edit_person, invert_person
 from tempcons.run.pipeline import edit_consistently
-from tempcons.run.stages import prompt_check
 from tempcons.run.stages.each_person import composite_person
+from tempcons.run.stages.editors import check_results
+from tempcons.studio.app.editor import FrameEditor
+from tempcons.studio.prompts import checks as prompt_check
 from tempcons.video.clip import read_clip
 
 pytestmark = pytest.mark.slow
@@ -148,7 +149,7 @@ def test_a_weak_prompt_is_strengthened_and_one_that_does_not_show_is_named(
 ):
     monkeypatch.setattr(prompt_check, "fetch_packaged", lambda names: None)
     monkeypatch.setattr(prompt_check, "measure_change", lambda part, *_: measured[part.strength > 1])
-    checked = prompt_check.check_prompts(compose(f"edit={prompt}"), person, context)
+    checked = check_results(compose(f"edit={prompt}"), person, context)
     assert checked.edit.parts[0].strength == strength
     matches = [warning in record.message for record in caplog.records if record.levelname == "WARNING"]
     assert matches == ([True] if warning else [])
@@ -156,5 +157,5 @@ def test_a_weak_prompt_is_strengthened_and_one_that_does_not_show_is_named(
 
 def test_long_hair_is_not_made_bald(person, context, monkeypatch, caplog):
     monkeypatch.setattr(prompt_check, "hair_below_eyes", lambda head: 1.0)
-    assert prompt_check.check_prompts(compose("edit=a bald man"), person, context).edit.parts[0].strength == 0
+    assert check_results(compose("edit=a bald man"), person, context).edit.parts[0].strength == 0
     assert "is left out" in caplog.text

@@ -5,5 +5,5 @@ layer: replacement
 source: a man
 target: Johnny Depp
 # StyleCLIP's mapper for this edit has a fine level, so the paper's phase 1 gets one too.
-mobile: {_target_: tempcons.editing.editors.Prompt, part: head, mapper_levels: [coarse, medium, fine]}
+mobile: {_target_: tempcons.studio.prompts.editor.Prompt, part: head, mapper_levels: [coarse, medium, fine]}
 ffhq: {_target_: tempcons.editing.editors.Mapper, weights: styleclip-depp, strength: 0.1}

@@ -1,4 +1,4 @@
-# A style that is learned from portraits (docs/styles.md). The run saves it as style.safetensors.
+# A style that is learned from portraits (docs/own_style.md). The run saves it as style.safetensors.
 defaults:
   - override /domain@_global_.domain: out
 name: examples
@@ -8,4 +8,4 @@ examples: null
 file: null
 steps: 400
 clip_steps: null  # further steps with the frames of the clip; null: 30 % of steps
-_target_: tempcons.editing.editors.ExampleStyle
+_target_: tempcons.studio.example_styles.editor.ExampleStyle

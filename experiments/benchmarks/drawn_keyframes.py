@@ -19,8 +19,8 @@ from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import rasterise
-from tempcons.tools.filters.settings import ApplySettings
-from tempcons.tools.keyframes.footage import Footage
+from tempcons.studio.filters.settings import ApplySettings
+from tempcons.studio.keyframes.footage import Footage
 
 CLOTH = 235, 190, 50
 NECKLINE = 1.7  # its radius around the mouth, in eye distances

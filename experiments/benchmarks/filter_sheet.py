@@ -24,7 +24,7 @@ from tempcons.faces.head import Head, TrackedHead
 from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.tracking.tracker import PersonChoice, Tracker
-from tempcons.tools.filters.catalogue import READY_MADE, find_filter
+from tempcons.studio.filters.catalogue import READY_MADE, find_filter
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 

@@ -40,9 +40,9 @@ from tempcons.compositing.keyframe_flow import dense_flow, structure
 from tempcons.errors import InputError
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
-from tempcons.tools.filters.settings import ApplySettings
-from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.redrawing import undo_redrawing
+from tempcons.studio.filters.settings import ApplySettings
+from tempcons.studio.keyframes.footage import Footage
+from tempcons.studio.keyframes.redrawing import undo_redrawing
 from tempcons.tools.registration import align
 from tempcons.video.clip import ClipConfig, open_clip
 

@@ -14,18 +14,18 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from tempcons.commands.apply import split_settings
-from tempcons.compositing.layers.paint import Paint
 from tempcons.faces.crop import source_to_crop, transform
 from tempcons.faces.head import Head
 from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.mesh_tracking import CROP_PX, head_quad
-from tempcons.tools.filters.settings import parse_settings
-from tempcons.tools.keyframes.bake import bake_paint
-from tempcons.tools.keyframes.canvas import best_frames
-from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.keyframe import Keyframe
-from tempcons.tools.keyframes.picture import Picture
+from tempcons.studio.commands.apply import split_settings
+from tempcons.studio.filters.paint import Paint
+from tempcons.studio.filters.settings import parse_settings
+from tempcons.studio.keyframes.bake import bake_paint
+from tempcons.studio.keyframes.canvas import best_frames
+from tempcons.studio.keyframes.footage import Footage
+from tempcons.studio.keyframes.keyframe import Keyframe
+from tempcons.studio.keyframes.picture import Picture
 from tempcons.video.buffer import RgbBuffer
 
 DOT_POINTS = [151, 50, 280, 195, 199]  # mesh indices

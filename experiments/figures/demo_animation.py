@@ -11,8 +11,8 @@ import numpy as np
 from PIL import Image, ImageDraw
 
 import tempcons
-from tempcons.commands.apply import split_settings
 from tempcons.networks.weights import registry
+from tempcons.studio.commands.apply import split_settings
 from tempcons.video.read import probe, read_pyav
 
 EDIT = "nada_sketch"  # as in make demo

@@ -12,7 +12,7 @@ from PIL import Image
 import tempcons
 from experiments.figures.demo_animation import GAP_PX, read_tiles
 from tempcons.networks.weights import registry
-from tempcons.tools.filters.catalogue import READY_MADE
+from tempcons.studio.filters.catalogue import READY_MADE
 
 FILTERS = sorted([*READY_MADE, "beard:grey"], key=lambda name: list(READY_MADE).index(name.partition(":")[0]))
 ROWS = 4

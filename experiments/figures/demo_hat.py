@@ -18,8 +18,8 @@ from experiments.figures.demo_animation import COLUMNS, FRAME_MS, GAP_PX, TILE_P
 from tempcons.base.arrays import blur
 from tempcons.compositing.image_ops import gray, ramp
 from tempcons.networks.weights import registry
-from tempcons.tools.filters.settings import ApplySettings
-from tempcons.tools.keyframes.footage import Footage
+from tempcons.studio.filters.settings import ApplySettings
+from tempcons.studio.keyframes.footage import Footage
 
 FRAMES = range(0, 48, 2)
 # The wash's colour at some intensities of the frame, from the ink to the paper.

@@ -20,7 +20,7 @@ LITERAL = "paper_literal"
 METHODS = {
     "direct": "direct edit",
     SOURCE: "the source, without an edit",
-    WARP: "control: the warp alone",
+    WARP: "control: the motion step alone",
     "smoothed_codes": "control: smoothed codes",
     "flow_warped_mean": "control: mean along the flow",
     "target_alone": "the target alone",

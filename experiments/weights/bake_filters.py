@@ -1,6 +1,6 @@
 """Build the ready-made filter files: beards, age and a smile from generated people, and glasses.
 
-python -m experiments.weights.bake_filters --out tempcons/assets/filters
+python -m experiments.weights.bake_filters --out tempcons/studio/filters/ready_made
 
 A run bakes the change of one person, which also cancels that person's own shading. Here the coarse change is averaged
 over several people and their mirror images. Only hair strands and wrinkles, which averaging would blur, come from
@@ -19,24 +19,24 @@ from experiments.weights.generated_faces import LICENCE
 from experiments.weights.generated_views import People, View
 from tempcons.base.arrays import blur
 from tempcons.base.runtime.allocator import keep_freed_memory
-from tempcons.compositing.effect_settings.colours import parse_colour
-from tempcons.compositing.effect_settings.table import effect_table
-from tempcons.compositing.filter import Filter
-from tempcons.compositing.filter_file import SUFFIX, save_filter
 from tempcons.compositing.image_ops import disc, gray, ramp
 from tempcons.compositing.layers.accessory import Glasses
-from tempcons.compositing.layers.ageing import Ageing
 from tempcons.compositing.layers.displacement import Displacement, fit_displacement
-from tempcons.compositing.layers.effect_surface import effect_surface
-from tempcons.compositing.layers.facial_hair import FacialHair
 from tempcons.compositing.layers.glasses_model import LensShape
-from tempcons.compositing.layers.smooth_skin import ABOVE_BEARD, BROWS, LIDS
 from tempcons.compositing.layers.surface import CHART, Relief, Surface, chart_points
 from tempcons.faces import mesh
 from tempcons.faces.masks import parsing
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.template import load_template
 from tempcons.networks.weights.arrays import asset_licence
+from tempcons.studio.effects.colours import parse_colour
+from tempcons.studio.effects.layers.ageing import Ageing
+from tempcons.studio.effects.layers.effect_surface import effect_surface
+from tempcons.studio.effects.layers.facial_hair import FacialHair
+from tempcons.studio.effects.layers.smooth_skin import ABOVE_BEARD, BROWS, LIDS
+from tempcons.studio.effects.table import effect_table
+from tempcons.studio.filters.file import SUFFIX, save_filter
+from tempcons.studio.filters.filter import Filter
 
 Pair = tuple[View, View]  # without and with an edit
 

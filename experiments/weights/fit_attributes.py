@@ -17,10 +17,10 @@ from torch import Tensor
 from experiments.weights.classifier import in_batches, read_faces, ridge
 from experiments.weights.fit_words import load_image_tower
 from tempcons.base.runtime.allocator import keep_freed_memory
-from tempcons.editing.words import text_change
 from tempcons.faces.attributes import REGIONS, SIZE, attribute_features
 from tempcons.networks.family import load_own_encoder
 from tempcons.networks.weights.assets import save_asset
+from tempcons.studio.prompts.text_model import text_change
 
 LABELS = {"glasses": lambda row: row["glasses"] != "NoGlasses", "beard": lambda row: float(row["beard"]) >= 0.4}
 RIDGE, HELD_OUT = 5e3, 500

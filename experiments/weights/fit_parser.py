@@ -19,6 +19,7 @@ from torch import Tensor
 from experiments.weights.fit_encoder import load_trunk
 from experiments.weights.parser.frames import LabelledFrames, label_frames
 from experiments.weights.parser.labels import Portraits, label_portraits
+from experiments.weights.parser.network import CLASSES, HeadParser
 from experiments.weights.parser.samples import (
     Sample,
     Sources,
@@ -30,7 +31,6 @@ from experiments.weights.parser.samples import (
 from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.faces.masks import wide_crop
 from tempcons.faces.mesh_tracking import CROP_HALF_SIDE
-from tempcons.networks.head_parser import CLASSES, HeadParser
 from tempcons.networks.head_parser_lite import SIZE
 from tempcons.networks.weights.assets import read_asset, save_asset
 

@@ -22,13 +22,13 @@ from tempcons.base.settings.frame_filter import PENCIL
 from tempcons.editing.adaptation import add_difference
 from tempcons.editing.styles.file import LICENCE, read_style, save_style
 from tempcons.editing.styles.generated import NoisyGenerator
-from tempcons.editing.styles.learn import PREVIEW_FILE, STYLE_FILE, learn_style
 from tempcons.faces import detection
 from tempcons.networks.context import Context
 from tempcons.networks.family import Family, load_family
 from tempcons.networks.weights.assets import load_asset
 from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.run.preflight import prepare_run
+from tempcons.studio.example_styles.learn import PREVIEW_FILE, STYLE_FILE, learn_style
 
 ASSETS = {name.rpartition("_")[2]: f"nada_{name}" for name in ("sketch", "pixar", "disney_princess", "elf", "zombie")}
 RENDERED_EXAMPLES = 8

@@ -54,7 +54,6 @@ from tempcons.editing.styles.file import StyleFile, decode_style, save_style
 from tempcons.editing.styles.from_text import train_for_video
 from tempcons.editing.styles.generated import NoisyGenerator, blinks, generate_people
 from tempcons.editing.styles.inverted import InvertedFrame, InvertedPeople, render_inverted
-from tempcons.editing.styles.learn import DETAIL_SHARPENING, EPOCH_STEPS
 from tempcons.editing.styles.portrait import PortraitFolder
 from tempcons.networks.context import Context
 from tempcons.networks.family import load_family
@@ -62,6 +61,7 @@ from tempcons.networks.training.fit import fit
 from tempcons.networks.weights.arrays import STYLE_KIND
 from tempcons.networks.weights.assets import load_asset, save_asset
 from tempcons.run.preflight import prepare_run
+from tempcons.studio.example_styles.learn import DETAIL_SHARPENING, EPOCH_STEPS
 
 Differences = dict[str, Tensor]
 Training = PaintedBlinkTraining | DetailTraining

@@ -1,7 +1,4 @@
-"""The command line: ``tempcons NAME ARGUMENTS`` calls ``main(arguments)`` of the module ``NAME`` in this folder.
-
-It may import all other folders except ``compat``.
-"""
+"""The command line: ``tempcons NAME ARGUMENTS`` calls ``main(arguments)`` of a module ``NAME`` in ``PACKAGES``."""
 
 import argparse
 import logging
@@ -10,11 +7,15 @@ from collections.abc import Sequence
 from importlib import import_module
 
 from tempcons.base.runtime.collector import uncollected_imports
+from tempcons.base.settings.folders import PACKAGE
+
+PACKAGES = "tempcons.commands", "tempcons.studio.commands"
 
 
-def names() -> list[str]:
-    """List the subcommands without importing them, which is slow for some."""
-    return [module.name for module in pkgutil.iter_modules(__path__)]
+def names() -> dict[str, str]:
+    """Return the module of each subcommand by its name, without importing it, which is slow for some."""
+    folders = {package: str(PACKAGE.joinpath(*package.split(".")[1:])) for package in PACKAGES}
+    return {m.name: f"{package}.{m.name}" for package in PACKAGES for m in pkgutil.iter_modules([folders[package]])}
 
 
 def run(name: str, arguments: Sequence[str]) -> None:
@@ -24,7 +25,7 @@ def run(name: str, arguments: Sequence[str]) -> None:
         TempconsError: invalid input or settings.
     """
     with uncollected_imports():
-        command = import_module(f"{__name__}.{name}")
+        command = import_module(names()[name])
     command.main(arguments)
 
 

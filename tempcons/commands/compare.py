@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from tempcons import api
-from tempcons.base.runtime.run_folder import is_run_folder
+from tempcons.base.runtime.run_files import is_run_folder
 from tempcons.commands import log_to_terminal, new_parser
 from tempcons.errors import ConfigError, InputError
 from tempcons.video.clip import DEMO, ClipConfig, find_source

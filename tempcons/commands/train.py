@@ -1,12 +1,11 @@
 """``tempcons train``, the default command: run the pipeline through Hydra."""
 
-import io
 import os
 import sys
 import time
 from argparse import Namespace
 from collections.abc import Sequence
-from contextlib import redirect_stdout, suppress
+from contextlib import suppress
 from pathlib import Path
 
 import hydra
@@ -18,7 +17,12 @@ from tempcons.base.runtime.folder_claim import HYDRA_RUN
 from tempcons.base.runtime.process_state import preserve_environment
 from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.folders import CONF
-from tempcons.base.settings.hydra_internals import lazy_help_allowed, parse_flags, register_file_source
+from tempcons.base.settings.hydra_internals import (
+    compose_for_flags,
+    lazy_help_allowed,
+    parse_flags,
+    register_file_source,
+)
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.resolve import settings_of_run
 from tempcons.errors import ConfigError
@@ -52,25 +56,25 @@ def train(config: DictConfig) -> Objectives | None:
     return None
 
 
-def print_job_settings(package: str | None) -> None:
+def print_job_settings(flags: Namespace) -> None:
     """Print ``--cfg job``: Hydra's own output, with the budget, domain and recipe of a run on this machine.
 
     Comments at the end say what the phases train with, as far as that is known before the clip is read.
 
     Raises:
-        ConfigError: there is no setting or group named ``package``.
+        ConfigError: there is no setting or group named ``flags.package``.
     """
     from tempcons.consistency.plan import TRAINED, plan_phase  # slow to import
     from tempcons.consistency.settings import RECIPE
     from tempcons.networks.training.settings import computes_on_gpu
     from tempcons.run.config import parse
 
-    arguments = [argument for argument in sys.argv[1:] if argument != "--resolve"]
-    sys.argv[1:] = [*arguments, "--cfg=all", f"--package={ROOT_PACKAGE}"]
-    with redirect_stdout(io.StringIO()) as unresolved:
-        train()
-    composed = DictConfig(OmegaConf.create(unresolved.getvalue()))
-    origin = Origin.of_job(composed.pop("hydra"))
+    package = flags.package
+    with_hydra = compose_for_flags(flags)
+    HydraConfig.instance().set_config(with_hydra)  # for the resolver "hydra"
+    origin = Origin.of_job(with_hydra.hydra)
+    composed = DictConfig(OmegaConf.to_container(with_hydra))
+    del composed["hydra"]
     config = composed
     plans: list[str] = []
     with suppress(ConfigError):  # settings that are missing or wrong are still shown
@@ -125,7 +129,7 @@ def main(arguments: Sequence[str]) -> None:
         check_flags(flags)
         register_file_source()
         if flags.cfg == "job" and not (flags.help or flags.hydra_help):
-            print_job_settings(flags.package)
+            print_job_settings(flags)
             return
         if flags.cfg == "hydra" and flags.resolve:  # Hydra's section refers to the job's, which Hydra would drop first
             sys.argv += ["--cfg=all", f"--package={flags.package or 'hydra'}"]

@@ -13,7 +13,6 @@ from typing import Any
 from tempcons.compat.old_paths import ADAPTED, COMMANDS, MODULES, PACKAGES, RENAMED, SUCCESSORS
 
 PREFIX = "tempcons."
-FORMER_PACKAGES = {new: old for old, new in PACKAGES.items()}
 
 
 def current_module(name: str) -> str | None:
@@ -109,5 +108,5 @@ def _alias_spec(name: str, old: str, new: str) -> ModuleSpec | None:
 def _as_released(name: str) -> str:
     """Undo what Python does for ``from OLD_PACKAGE import MODULE``: it asks for the module in the current package."""
     parent, _, child = name.rpartition(".")
-    released = f"{FORMER_PACKAGES.get(parent)}.{child}"
-    return released if released in MODULES or released in ADAPTED else name
+    released = (f"{old}.{child}" for old, new in PACKAGES.items() if new == parent)
+    return next((path for path in (name, *released) if path in MODULES or path in ADAPTED), name)

@@ -5,24 +5,30 @@
 
 # Moved packages. A row also moves all modules in the package, except those that MODULES lists.
 PACKAGES = {
+    "app": "studio.app",
     "baselines": "run.baselines",
     "cache": "base.cache",
     "comparison": "tools.comparison",
+    "compositing.effect_settings": "studio.effects",
+    "compositing.layers.portrait": "studio.filters.portrait",
     "compositing.styles": "compositing.style_layer",
     "deflicker": "tools.deflicker",
-    "filters": "tools.filters",
+    "editing.sentences": "studio.sentences",
+    "filters": "studio.filters",
     "inversion": "editing.inversion",
     "metrics": "run.metrics",
     "old_api": "compat",
-    "painting": "tools.keyframes",
+    "painting": "studio.keyframes",
     "planning": "run.planning",
     "report": "run.report",
     "runtime": "base.runtime",
     "settings": "base.settings",
-    "settings.text": "editing.sentences",
+    "settings.text": "studio.sentences",
     "stages": "run.stages",
     "styles": "editing.styles",
     "sweep": "run.sweep",
+    "tools.filters": "studio.filters",
+    "tools.keyframes": "studio.keyframes",
     "training": "networks.training",
     "weights": "networks.weights",
 }
@@ -31,38 +37,44 @@ MODULES = {
     "allocator": "base.runtime.allocator",
     "cli": "base.settings.cli",
     "compositing.arms": "compositing.layers.glasses_model",
-    "compositing.baking.effect_surface": "compositing.layers.effect_surface",
+    "compositing.baking.effect_surface": "studio.effects.layers.effect_surface",
     "compositing.baking.keyframes": "compositing.reference_frames",
     "compositing.baking.reference_frames": "compositing.reference_frames",
     "compositing.between": "compositing.replacement.propagation",
-    "compositing.expressions": "compositing.layers.effect_surface",
+    "compositing.effects": "studio.effects.layers.kinds",
+    "compositing.filter": "studio.filters.filter",
+    "compositing.filter_file": "studio.filters.file",
+    "compositing.expressions": "studio.effects.layers.effect_surface",
     "compositing.full_frames": "compositing.baking.build",
     "compositing.in_front": "faces.masks.parsing",
     "compositing.keyframes": "compositing.reference_frames",
     "compositing.lips": "compositing.layers.displacement",
     "compositing.one_pair": "compositing.layers.accessory",
     "compositing.placement": "compositing.baking.glasses_fit",
+    "compositing.paint": "studio.filters.paint",
+    "compositing.stack": "studio.filters.stored_layers",
     "compositing.temples": "compositing.replacement.glasses_removal",
     "config": "run.config",
     "consistency.cached": "run.cached_phases",
     "consistency.openings": "faces.opening_masks",
     "context": "networks.context",
     "deflicker.colours": "consistency.solver.references",
+    "deflicker.placement": "tools.placement",
     "deflicker.match": "tools.temporal_alignment",
     "doctor": "commands.doctor",
     "editing.editors.inputs": "editing.editor_settings",
+    "editing.prompts": "studio.prompts.checks",
+    "editing.words": "studio.prompts.text_model",
     "faces.detail": "compositing.replacement.detail",
     "faces.following": "faces.tracking.tracker",
+    "faces.hair": "studio.effects.layers.hair_mask",
     "faces.full_frames": "compositing.baking.build",
     "faces.tracking.detection": "faces.detection",
     "faces.tracking.mesh_tracking": "faces.mesh_tracking",
     "faces.tracking.people": "faces.tracking.reidentification",
     "family": "networks.family",
-    "filters.file": "compositing.filter_file",
-    "filters.filter": "compositing.filter",
-    "filters.from_run": "run.stages.saved_filter",
-    "filters.people": "tools.filters.people_renderer",
-    "filters.stored_layers": "compositing.stack",
+    "filters.from_run": "studio.filters.file",
+    "filters.people": "studio.filters.people_renderer",
     "frames": "base.frames",
     "method": "consistency.setup.method",
     "metrics.evaluate": "consistency.metrics.evaluate",
@@ -74,22 +86,22 @@ MODULES = {
     "people_settings": "base.settings.per_person",
     "person": "run.person",
     "pipeline": "run.pipeline",
-    "planning.prompts": "editing.sentences.scope",
+    "planning.prompts": "studio.sentences.scope",
     "preflight": "run.preflight",
     "progress": "base.runtime.progress",
     "quoting": "base.settings.quoting",
     "results": "consistency.edited_video",
-    "settings.colours": "compositing.effect_settings.colours",
-    "settings.edit_names": "editing.sentences.parser",
-    "settings.effect_file": "compositing.effect_settings.file",
-    "settings.effects": "compositing.effect_settings.table",
+    "settings.colours": "studio.effects.colours",
+    "settings.edit_names": "studio.sentences.parser",
+    "settings.effect_file": "studio.effects.file",
+    "settings.effects": "studio.effects.table",
     "settings.hydra_parser": "base.settings.hydra_internals",
     "settings.hydra_state": "base.settings.hydra_internals",
     "settings.old_imports": "compat.import_hook",
     "settings.people": "base.settings.per_person",
-    "settings.prompts": "editing.sentences.limits",
-    "settings.retouch": "compositing.effect_settings.retouch",
-    "settings.surface": "compositing.effect_settings.surface",
+    "settings.prompts": "studio.prompts.editor",
+    "settings.retouch": "studio.effects.retouch",
+    "settings.surface": "compositing.settings",
     "settings_files": "base.settings.files",
     "stages.keyframes": "run.stages.reference_frames",
     "stages.long_clip": "run.person",
@@ -104,24 +116,30 @@ MODULES = {
 }
 # Modules that moved from a package into this folder of it.
 SUBFOLDERS = {
-    "compositing.baking": "bake close_up glasses_fit retouch",
-    "compositing.layers": """accessory displacement effect_surface eye_colour eyelids glasses_model hair_colour lipstick
-        paint scalp smooth_skin strands surface tan wrinkles""",
+    "compositing.baking": "bake close_up glasses_fit",
+    "compositing.layers": "accessory displacement glasses_model surface",
     "compositing.replacement": """blinks detail glasses_removal mask morph paste propagation regions smoothing
         stitch_tuning""",
     "consistency.additions": """frame_links frame_mapper motion motion_mapper patches registered_mean sharpness_guard
         solved_residuals step_size target""",
     "consistency.monitoring": "curves mask_images measuring validation",
     "consistency.setup": "checks method plausibility",
-    "faces.masks": "covering hair hands open_parser parsing skin_model wide_crop",
+    "faces.masks": "covering hands open_parser parsing skin_model wide_crop",
     "faces.tracking": "appearance frame_edge head_tracking search selection stillness survey",
 }
 MODULES |= {f"{new.split('.')[0]}.{name}": f"{new}.{name}" for new, old in SUBFOLDERS.items() for name in old.split()}
+# Modules that moved into the studio: the packages that had them, their folder now, and their names.
+for _old, _new, _names in (
+    ("compositing compositing.layers", "effects.layers", "effect_surface eye_colour eyelids hair_colour lipstick"),
+    ("compositing compositing.layers", "effects.layers", "scalp smooth_skin strands tan wrinkles"),
+    ("styles editing.styles", "example_styles", "atlas examples filter_fit learn transfer"),
+):
+    MODULES |= {f"{package}.{name}": f"studio.{_new}.{name}" for package in _old.split() for name in _names.split()}
 # What ``python -m tempcons.NAME`` ran, and its subcommand.
-COMMANDS = {name: name for name in ("doctor", "metrics", "sweep", "weights")} | {"weights_command": "weights"}
+COMMANDS = {name: name for name in ("app", "doctor", "metrics", "sweep", "weights")} | {"weights_command": "weights"}
 # Renamed functions and classes, by the current name of the module that had them. A name with dots is in another module.
 RENAMED = {
-    "app.chosen_face": {"Editor": "OpenClip"},
+    "studio.app.chosen_face": {"Editor": "OpenClip"},
     "base.frames": {"around": "centred_range", "spread": "evenly_spaced"},
     "base.runtime.threads": {
         "ahead": "base.runtime.streams.prefetch",
@@ -129,7 +147,7 @@ RENAMED = {
         "read_ahead": "base.runtime.streams.prefetch",
     },
     "base.warp": {"at_size": "downscale", "inside": "in_bounds_mask", "length": "flow_magnitude"},
-    "compositing.effect_settings.retouch": {"retouches_for_prompt": "editing.sentences.parser.retouches_for_prompt"},
+    "studio.effects.retouch": {"retouches_for_prompt": "studio.sentences.parser.retouches_for_prompt"},
     "compositing.reference_frames": {"Keyframes": "ReferenceFrames", "select_keyframes": "select_references"},
     "compositing.replacement.detail": {
         "share_kept": "detail_weight",
@@ -181,7 +199,7 @@ RENAMED = {
         "from_bare_face": "editing.attributes.replace_attribute",
         "load_change": "compat.editing.load_change",
     },
-    "editing.sentences.vocabulary": {"Entry": "VocabularyEntry"},
+    "studio.sentences.vocabulary": {"Entry": "VocabularyEntry"},
     "editing.styles.detail": {"Person": "TrainingPerson"},
     "editing.styles.file": {"Style": "StyleFile"},
     "faces.crop": {"outside_share": "outside_fraction"},
@@ -210,11 +228,12 @@ RENAMED = {
         "describe": "describe_job",
         "planned": "run.sweep.selection.planned_jobs",
     },
-    "tools.keyframes.keyframe": {"Patch": "FramePatch"},
+    "studio.keyframes.keyframe": {"Patch": "FramePatch"},
 }
 # Functions and classes that kept their names: the current name of the module that had them, the new module, the names.
 RELOCATED = (
     ("api", "consistent", "Consistent make_consistent prepare_phases"),
+    ("api", "studio.api", "apply frame paint"),
     ("base.settings.cli", "run.arguments", "compose expand_arguments"),
     ("base.settings.quoting", "run.arguments", "edit_argument texts_in"),
     ("consistency.edited_video", "editing.inversion.latents", "Latents"),
@@ -224,12 +243,14 @@ RELOCATED = (
     ("consistency.edited_video", "video.span", "FADE_S Span parse_seconds"),
     ("consistency.metrics.evaluate", "run.metrics.crops", "measure metric_conditions"),
     ("consistency.metrics.ewarp", "compat.metrics", "NanMean WarpError e_warp_lai2018 running_mean"),
+    ("editing.editors", "studio.example_styles.editor", "ExampleStyle"),
+    ("editing.editors", "studio.prompts.editor", "Prompt"),
     ("faces.tracking.head_tracking", "faces.mesh_detection", "HeadImage detect_mesh find_mesh"),
     ("run.metrics.table", "run.metrics.columns", "columns_of write_per_frame"),
     ("run.preflight", "networks.device", "explain_memory"),
     ("run.sweep.names", "base.settings.hydra_internals", "expand_jobs"),
     ("run.sweep.results", "run.sweep.selection", "planned_jobs"),
-    ("tools.keyframes.matching", "tools.registration", "align"),
+    ("studio.keyframes.matching", "tools.registration", "align"),
 )
 for _module, _new, _names in RELOCATED:
     RENAMED.setdefault(_module, {}).update({name: f"{_new}.{name}" for name in _names.split()})
@@ -246,4 +267,4 @@ ADAPTED = {
     "training.latent_phase": ("phases.py", "LatentMLPPhase"),
 }
 # Removed modules, and the successor that the import error names.
-SUCCESSORS = {"compositing.styles.finish": "editing.styles.learn", "editing.teach": "editing.kept_noise"}
+SUCCESSORS = {"compositing.styles.finish": "studio.example_styles.learn", "editing.teach": "editing.kept_noise"}

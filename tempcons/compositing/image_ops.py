@@ -1,12 +1,13 @@
 """Image filters for compositing. Crops are (N, N, 3) float32 with intensities from 0 to 255."""
 
-from functools import reduce
+from functools import partial, reduce
 
 import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur, resized_square
 from tempcons.base.frames import Frames
+from tempcons.base.guided_filter import fit_locally
 
 GRID = 256  # side in px at which a crop's structure is measured; the lengths below are in px at this size
 FINE_SIGMA = 2.5  # sigma of the window in which structure is measured
@@ -32,31 +33,10 @@ def high_pass(image: np.ndarray) -> np.ndarray:
 
 
 def guided_filter(guide: np.ndarray, mask: np.ndarray, radius: float, eps: float) -> tuple[np.ndarray, np.ndarray]:
-    """Fit a mask (H, W) locally as a linear function of an image (H, W, 3); return slopes (H, W, 3) and offset (H, W).
-
-    The coefficients are smooth, so they may be applied to a larger image. ``eps`` is in squared intensity.
-    Source: He and Sun, "Fast Guided Filter", 2015.
-    """
-    window = (2 * max(round(radius), 1) + 1,) * 2
-    channels = [*cv2.split(guide), mask]
-    means = [cv2.blur(channel, window) for channel in channels]
-
-    def covariance(i: int, j: int) -> np.ndarray:
-        return cv2.blur(channels[i] * channels[j], window) - means[i] * means[j] + np.float32(eps * (i == j))
-
-    rr, rg, rb, gg, gb, bb = (covariance(i, j) for i in range(3) for j in range(i, 3))
-    red, green, blue = (covariance(i, 3) for i in range(3))
-    # Gaussian elimination of the 3 x 3 system in all pixels at once.
-    g_factor = rg / rr
-    b_factor = rb / rr
-    gg = gg - g_factor * rg
-    gb = gb - g_factor * rb
-    green = green - g_factor * red
-    slope_b = (blue - b_factor * red - gb / gg * green) / (bb - b_factor * rb - gb / gg * gb)
-    slope_g = (green - gb * slope_b) / gg
-    slope_r = (red - rg * slope_g - rb * slope_b) / rr
-    offset = means[3] - slope_r * means[0] - slope_g * means[1] - slope_b * means[2]
-    return cv2.blur(cv2.merge([slope_r, slope_g, slope_b]), window), cv2.blur(offset, window)
+    """Return the slopes (H, W, 3) and offset (H, W) of :func:`fit_locally` for a mask, smoothed over box windows."""
+    mean = partial(cv2.blur, ksize=(2 * max(round(radius), 1) + 1,) * 2)
+    slopes, offset = fit_locally(guide, mask, mean, eps)
+    return mean(cv2.merge(slopes)), mean(offset)
 
 
 def fill_holes(image: np.ndarray, known: np.ndarray) -> np.ndarray:

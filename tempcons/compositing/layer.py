@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from enum import IntEnum
 from typing import Any, ClassVar, NamedTuple, Self
@@ -19,7 +19,7 @@ Order = IntEnum("Order", "REPLACEMENT SCALP SKIN DYE TEXTURE EYELIDS DISPLACEMEN
 
 
 class Bounds(NamedTuple):
-    """The range and shape that a stored array must have. Filter files are untrusted input."""
+    """The range and shape that a stored array must have. A layer's file is untrusted input."""
 
     low: Any
     high: Any
@@ -56,7 +56,7 @@ class Layer:
         Shadow(strength=0.5)
     """
 
-    stored: ClassVar[Mapping[str, Bounds]] = {"strength": STRENGTH}  #: the fields that go into a filter file
+    stored: ClassVar[Mapping[str, Bounds]] = {"strength": STRENGTH}  #: the fields that are stored
     needs_face: ClassVar[bool] = True  #: whether the layer changes only frames that show a face
 
     @property
@@ -85,7 +85,7 @@ class Layer:
         """Change the whole frame, also one without a face, before any head is rendered."""
 
     def to_arrays(self) -> Arrays:
-        """Return the arrays that represent the layer in a filter file."""
+        """Return the arrays that represent the layer in a file."""
         return {name: np.atleast_1d(getattr(self, name)).astype(np.float64) for name in self.stored}
 
     @classmethod
@@ -99,3 +99,8 @@ class Layer:
         if not values:
             raise ValueError("a layer has no values")
         return cls(**{name: array.item() if array.size == 1 else array for name, array in values.items()})
+
+
+def in_stack_order(layers: Iterable[Layer]) -> tuple[Layer, ...]:
+    """Sort layers from the bottom to the top; layers of equal order keep their sequence."""
+    return tuple(sorted(layers, key=lambda layer: layer.order))

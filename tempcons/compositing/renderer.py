@@ -1,10 +1,9 @@
-"""The renderer: frames and heads in, edited frames out. Runs, filters, painting, the page and the camera call it."""
+"""The renderer: frames and heads in, edited frames out."""
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from tempcons.compositing.layer import Layer
-from tempcons.compositing.stack import in_stack_order
+from tempcons.compositing.layer import Layer, in_stack_order
 from tempcons.faces.head import Head, TrackedHead
 from tempcons.video.buffer import FrameBuffer
 

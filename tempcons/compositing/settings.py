@@ -1,13 +1,31 @@
 """Compositing settings. They are validated before torch is imported."""
 
 from dataclasses import dataclass, field
-from typing import Literal
+from typing import TYPE_CHECKING, Literal, Protocol
 
-from tempcons.compositing.effect_settings.retouch import Retouch
-from tempcons.compositing.effect_settings.surface import SurfaceConfig
 from tempcons.errors import ConfigError, check_number
 
+if TYPE_CHECKING:
+    from tempcons.compositing.clip_layers import SceneLayers
+    from tempcons.faces.geometry import Geometry
+
 MAX_PER_SCENE = 10  # maximum number of reference frames in a scene
+SurfaceRegion = Literal["face", "beard", "goatee", "moustache", "lips", "eyes"]
+
+
+@dataclass(frozen=True)
+class SurfaceConfig:
+    """How much of the generator's edit a surface layer keeps."""
+
+    displacement: float = 1.0  # factor for the change of shape; 0 keeps the person's own shape
+    contrast: float = 1.0  # factor for added structure, such as wrinkles
+    keep_tone: bool = False  # leave out the edit's change of the overall skin colour
+    relief_only: bool = False  # keep only wrinkles and folds, without any change of colour or of broad shading
+    region: SurfaceRegion = "face"  # the only part of the face that changes; "eyes" includes lids and brows
+
+    def __post_init__(self) -> None:
+        check_number("edit.surface.displacement", self.displacement, 0)
+        check_number("edit.surface.contrast", self.contrast, 0)
 
 
 @dataclass(frozen=True)
@@ -59,8 +77,25 @@ class StitchConfig:
             finding = "stitch.detail and stitch.tuning are both set"
             raise ConfigError("config", finding, "set stitch.detail=false, or leave stitch.tuning unset")
 
+    def layer_kind(self, asked: "LayerKind") -> "LayerKind":
+        """Return the kind of layer that an edit gets. A ``region`` asks for the generator's pixels in it."""
+        return "replacement" if asked == "surface" and self.region != "face" else asked
 
-LayerKind = Literal["surface", "accessory", "replacement", "retouch"]
+
+LayerKind = Literal["surface", "accessory", "replacement", "ready"]
+# These layers average their reference frames, so their phases need fewer steps.
+ON_MESH: tuple[LayerKind, ...] = ("surface", "accessory")
+
+
+class ReadyLayer(Protocol):
+    """A layer that needs no images of the generator."""
+
+    @property
+    def commercial_use(self) -> bool:
+        """Whether it works without the head parser, whose licence is restricted."""
+
+    def for_person(self, geometry: "Geometry") -> "SceneLayers":
+        """Build the layer."""
 
 
 @dataclass(frozen=True)
@@ -71,7 +106,7 @@ class LayerSpec:
     domain: Literal["in", "out"] = "in"
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
     tinted: bool = False  # an accessory has dark lenses
-    retouch: Retouch | None = None  # the effect of a "retouch" layer, which doesn't use the generator's images
+    ready: ReadyLayer | None = None  # the layer itself, if its kind is "ready"
     # Only for a replacement:
     part: Literal["eyes", "face", "head"] = "face"  # the part of the head that the edit changes
     # The region or property within ``part`` that is kept from the source.

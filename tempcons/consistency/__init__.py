@@ -19,5 +19,5 @@ The folders hold the rest:
 - ``setup``: builds the method from settings, for any generator.
 - ``solver``: removes flicker without a generator. It can solve a target, and also serves ``tempcons steady``.
 
-This folder may import ``networks`` and ``base``. It knows nothing of faces, video files, editing or a run.
+This folder knows nothing of faces, video files, editing or a run.
 """

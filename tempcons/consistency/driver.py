@@ -113,7 +113,7 @@ class Phases:
         return replace(rendering, frames=frames, flows=flows)
 
     def moved(self, frames: Frames, path: Path | None = None) -> tuple[Frames, Tensor]:
-        """Return any version of the video with the source's motion, in a file or in memory, and the warp's flows."""
+        """Return any version of the video with the source's motion, in a file or in memory, and its flows."""
         flows = fit_motion(frames, self.video)
         return move_frames(frames, flows, path, self.networks.device), flows
 

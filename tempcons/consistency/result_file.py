@@ -32,7 +32,7 @@ from safetensors.torch import save
 from torch import Tensor, nn
 
 from tempcons.base.runtime.new_files import write_atomically
-from tempcons.base.runtime.run_folder import RESULT_FILE
+from tempcons.base.runtime.run_files import RESULT_FILE
 from tempcons.errors import InputError
 from tempcons.networks.family import load_generator_file, load_published
 from tempcons.networks.generator import FaceGenerator

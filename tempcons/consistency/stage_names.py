@@ -6,6 +6,9 @@ MOVED = "moved"  # the result of the motion step
 STAGES = ("direct", "phase1", "phase2", MOVED)  # the renderings, in the order in which they are made
 WARP = "warp_alone"  # the direct edit with the motion step
 SOURCE = "source_alone"  # the frames without the edit
+TRIVIAL = ("smoothed_codes", "flow_warped_mean")
+TARGET = "target_alone"
+CONTROLS = *TRIVIAL, WARP, TARGET, SOURCE  # the controls' keys in ``metrics.json``
 COMPARISONS = {"before_motion": "before the motion step", "with_motion": "with the motion step on both sides"}
 
 

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 from tempcons.base.cache import component_key
-from tempcons.compositing.effect_settings.retouch import Retouch
-from tempcons.compositing.effect_settings.surface import SurfaceConfig
+from tempcons.base.settings.edit_texts import check_length
+from tempcons.compositing.settings import LayerKind, LayerSpec, ReadyLayer, SurfaceConfig
 from tempcons.consistency.edited_video import Domain, Level
 from tempcons.editing.editor import Editor
-from tempcons.editing.sentences.parser import retouches_for_prompt
 from tempcons.errors import ConfigError
 from tempcons.faces.region import Part
 from tempcons.video.span import Span
+
+if TYPE_CHECKING:
+    import numpy as np
+
+    from tempcons.faces.geometry import Geometry
 
 MAX_STRENGTH = 100  # far beyond any value that still gives a face
 TIMES = ("from", "to", "fade")  # the settings that make up the span
@@ -32,9 +37,17 @@ class EditSource:
     mapper_levels: tuple[Level, ...] = ("coarse", "medium")
 
 
+class Trial(NamedTuple):
+    """One frame of a person, on which an edit can be tried before the phases spend minutes on it."""
+
+    geometry: Geometry  # of that frame alone
+    frame: np.ndarray  # (H, W, 3) uint8
+    composite: Callable[[EditConfig], np.ndarray]  # returns the frame with an edit, as in a draft
+
+
 @dataclass(frozen=True)
 class EditConfig:
-    """A single edit, or a stack of edits."""
+    """A single edit, or a stack of edits. A subclass may choose other layers, and check its texts and its result."""
 
     name: str
     description: str = ""
@@ -45,19 +58,17 @@ class EditConfig:
     target: str = ""
     stack: list[EditConfig] = field(default_factory=list)  # if set, these edits are applied in order instead
     recipes: dict[str, dict[str, Any]] = field(default_factory=dict)  # values that each recipe takes for this edit
-    # How the edit is composited. "auto" depends on ``target`` (:mod:`tempcons.editing.sentences.scope`). None is an
-    # accessory if the edit adds glasses, and otherwise a replacement.
+    # How the edit is composited; see :attr:`layer_kind`. "auto" leaves that to a subclass.
     layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
-    # Overrides ``layer`` when the strength is negative.
-    reversed_layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
+    reversed_layer: Literal["surface", "accessory", "replacement", "auto"] | None = None  # for a negative strength
     tinted: bool = False  # force dark lenses; generated lenses can be hard to tell from dark skin
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
-    check_result: bool = False  # test on one frame whether ``target`` shows, and adapt the strength
     protected_region: Literal["face", "upper_face"] | None = None  # what a replacement leaves as it is
-    retouch: list[Retouch] = field(default_factory=list)  # added to the generator's edit, at a positive strength
     span: Span = field(default_factory=Span)  # when the edit is visible in the video; a stack has one span
 
     def __post_init__(self) -> None:
+        check_length("edit.source", self.source)
+        check_length("edit.target", self.target)
         if not abs(self.strength) <= MAX_STRENGTH:
             raise ConfigError("config", f"edit.strength = {self.strength:g}", f"use {MAX_STRENGTH} at most; 1 is usual")
         if [part.domain for part in self.stack].count("out") > 1:
@@ -86,11 +97,6 @@ class EditConfig:
         return "out" if any(part.editor.domain == "out" for part in self.parts) else "in"
 
     @property
-    def prompt_retouches(self) -> tuple[Retouch, ...]:
-        """The retouches that take the generator's place for a prompt such as "blond hair"; none for other edits."""
-        return retouches_for_prompt(self.target) if self.layer == "auto" and self.strength > 0 else ()
-
-    @property
     def parts(self) -> list[EditConfig]:
         """The single edits in the order of application; an edit with its own generator comes first."""
         stack = [replace(part, strength=self.strength * part.strength) for part in self.stack]
@@ -107,3 +113,42 @@ class EditConfig:
             WeightsError: the edit also needs the CLIP package, which isn't installed.
         """
         return list(dict.fromkeys(name for part in self.parts for name in part.editor.downloads()))
+
+    @property
+    def requested_layer(self) -> Literal["surface", "accessory", "replacement", "auto"] | None:
+        """The setting ``layer``, or ``reversed_layer`` where that applies."""
+        return (self.reversed_layer if self.strength < 0 else None) or self.layer
+
+    @property
+    def layer_kind(self) -> LayerKind:
+        """The kind of layer that the generator's images of a single in-domain edit become."""
+        requested = self.requested_layer
+        if requested is not None and requested != "auto":
+            return requested
+        if self.single.part == "eyes" and self.total_strength > 0:  # the edit adds glasses
+            return "accessory"
+        return "surface" if self.single.is_surface else "replacement"
+
+    def layers(self, planned: LayerSpec) -> list[LayerSpec]:
+        """Return the layers of a single edit, given the one that is planned for the generator's images."""
+        return [planned]
+
+    @property
+    def stand_ins(self) -> list[ReadyLayer]:
+        """The layers that do all of a single edit's work, so that it needs no generator."""
+        return []
+
+    def check_texts(self) -> None:
+        """Raise ConfigError for a text that the editor can't read. A run calls this before it downloads weights."""
+
+    def log_texts(self) -> None:
+        """Log how the texts will act. A run calls this once it has the weights."""
+
+    @property
+    def result_check_weights(self) -> list[str]:
+        """The names of the weights that :meth:`checked` may download. Without any, a run doesn't call it."""
+        return []
+
+    def checked(self, trial: Trial) -> EditConfig:
+        """Try a single edit on a person, and return it with the settings that suit them."""
+        return self

@@ -10,7 +10,6 @@ from tempcons.networks.training.settings import Schedule
 from tempcons.networks.weights import registry
 
 STYLE_CLIP = "clip-vit-b-32"  # StyleCLIP measured the relevance of style channels with this model
-TEXT_MODEL_WEIGHTS = ("siglip-text", "siglip-pieces")  # the text encoder and its tokenizer
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -8,21 +8,22 @@ from typing import Any
 from omegaconf import OmegaConf
 from omegaconf.errors import OmegaConfBaseException
 
+from tempcons.base.settings import extension
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import TARGET, Component, components_in, is_component
+from tempcons.base.settings.edit_texts import EditRequest, is_path, requests_in, split_path
 from tempcons.base.settings.folders import make_importable
 from tempcons.base.settings.migration import migrate_edit
 from tempcons.base.settings.old_names import EDITOR_SETTINGS
 from tempcons.base.settings.typed import build_dataclass, settings_of
 from tempcons.editing.config import TIMES, EditConfig, EditSource
 from tempcons.editing.editor import Editor
-from tempcons.editing.sentences.parser import Request, parse_text
-from tempcons.editing.sentences.paths import is_path, split_path
 from tempcons.errors import ConfigError, near_names
 from tempcons.video.span import Span
 
 BUNDLED = Catalogue()
-EDIT_FIELDS = settings_of(EditConfig).keys() - {"definition"}
+STACK_FIELDS = settings_of(EditConfig).keys() - {"definition"}
+EDIT_FIELDS = STACK_FIELDS | extension.EDIT_SETTINGS.keys()
 DEFINITION_FIELDS = settings_of(EditSource).keys() - {"editor"}
 
 
@@ -46,7 +47,7 @@ def parse_edit(values: dict[str, Any], family: str, catalogue: Catalogue = BUNDL
         if name not in known:
             raise ConfigError("config", f"no setting {where}.{name}", near_names(str(name), known))
     edits = [_parse_single(part, family, catalogue, where) for part in parts]
-    edit_values = {name: value for name, value in values.items() if name in EDIT_FIELDS}
+    edit_values = {name: value for name, value in values.items() if name in STACK_FIELDS}
     edit_values |= {"name": "+".join(edit.name for edit in edits), "stack": edits}
     return build_dataclass(EditConfig, ({"recipes": edits[0].recipes} if len(edits) == 1 else {}) | edit_values, where)
 
@@ -80,7 +81,8 @@ def _parse_single(values: dict[str, Any], family: str, catalogue: Catalogue, whe
     definition["editor"] = Component(settings, component.where).build(Editor, **inherited)
     edit_values = {"name": type(definition["editor"]).__name__} | edit_values
     edit_values["definition"] = build_dataclass(EditSource, definition, where)
-    return build_dataclass(EditConfig, edit_values, where)
+    extended = extension.load() if extension.is_needed_by(values) else None
+    return build_dataclass(extended.StudioEdit if extended else EditConfig, edit_values, where)
 
 
 def _check_names(names: set[str], component: Component, where: str) -> None:
@@ -103,17 +105,17 @@ def _stack_item(item: str, shared: dict[str, Any], catalogue: Catalogue) -> list
         path = os.path.expanduser(path)
         if not os.path.isfile(path):
             raise ConfigError("config", f"edit.stack: no file {path}", "give the path of a direction in latent space")
-        [values] = _parts([Request("direction", strength=strength)], shared | {"file": path}, catalogue)
+        [values] = _parts([EditRequest("direction", strength=strength)], shared | {"file": path}, catalogue)
         return [values | {"name": Path(path).name}]  # with its suffix, it is never the name of a bundled edit
     known = [option for option in catalogue.names("edit") if option != "stack"]
-    requests = parse_text(item, known).requests
+    requests = requests_in(item, known)
     for request in requests:
         if request.edit not in known and not request.is_prompt:
             raise ConfigError("config", f"edit.stack: no edit {request.edit!r}", near_names(request.edit, known))
     return _parts(requests, shared, catalogue)
 
 
-def _parts(requests: Sequence[Request], shared: dict[str, Any], catalogue: Catalogue) -> list[dict[str, Any]]:
+def _parts(requests: Sequence[EditRequest], shared: dict[str, Any], catalogue: Catalogue) -> list[dict[str, Any]]:
     parts = []
     for request in requests:
         edit = request.edit

@@ -1,6 +1,6 @@
 """The head parser's weights as a TFLite model, which runs without PyTorch and four times as fast.
 
-The graph is that of :class:`tempcons.networks.head_parser.HeadParser`, followed by a sigmoid; a test compares both.
+The graph is that of ``experiments/weights/parser/network.py``, followed by a sigmoid; a test compares both.
 """
 
 from collections.abc import Mapping

@@ -7,16 +7,22 @@ from typing import Any
 
 from omegaconf import DictConfig
 
+from tempcons.base.settings import extension
 from tempcons.base.settings.argument import Argument, key_value_pairs
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.cli import check_values, compose_overrides
+from tempcons.base.settings.edit_texts import (
+    MAX_LENGTH,
+    MAX_LIST_LENGTH,
+    check_length,
+    is_path,
+    requests_in,
+    split_strength,
+)
 from tempcons.base.settings.folders import folders_in
 from tempcons.base.settings.hydra_internals import parse_overrides, split_flags
 from tempcons.base.settings.migration import renew
 from tempcons.base.settings.quoting import LISTS, STACKS, TEXTS, is_parsable, quote_argument, quoted
-from tempcons.editing.sentences.limits import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
-from tempcons.editing.sentences.parser import parse_text, split_strength
-from tempcons.editing.sentences.paths import is_path
 from tempcons.errors import WATCH_RECONSTRUCTION, ConfigError
 from tempcons.run.agent import agent_overrides
 
@@ -47,7 +53,7 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
 
     Raises:
         ConfigError: a dry run of a sweep, an empty value (as from an unset shell variable), both ``edit`` and
-            ``edit.stack``, or a text that is too long, not in Latin script, or impossible.
+            ``edit.stack``, or a text that is too long or impossible.
     """
     typed = [DRY_RUN if a == "--dry-run" else a for argument in arguments for a in agent_overrides(argument)]
     flags, overrides = split_flags(typed)
@@ -60,10 +66,6 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
     expanded = [quote_argument(edit_argument(a, edits, is_sweep, has_source), is_sweep) for a in overrides]
     expanded = [re.sub(r"^edit=\[", "edit.stack=[", a) for a in expanded]
     expanded += _implied_choices(key_value_pairs(expanded))
-    if "edit=words" in expanded:  # fail early: the run repeats this check, but only after importing torch
-        for name, value in key_value_pairs(expanded):
-            if name == "edit.target" and not value.isascii():
-                check_characters(value.strip("\"'"))
     if DRY_RUN in expanded:
         if is_sweep:
             raise ConfigError("config", "a sweep has no --dry-run", "leave -m out, and try one of its jobs")
@@ -96,9 +98,9 @@ def _implied_choices(overrides: Sequence[tuple[str, str]]) -> list[str]:
 def _print_readings(texts: Sequence[str], edits: Collection[str]) -> None:
     """Say on stderr how each text was understood, unless it was taken as it is."""
     for text in texts:
-        if is_path(text):
+        if is_path(text) or text in edits or (reader := extension.load()) is None:
             continue
-        reading = parse_text(text, edits)
+        reading = reader.parse_text(text, edits)
         if list(map(str, reading.requests)) != [text]:
             for line in (reading, *reading.notes):
                 print(f"edit: {line}", flush=True, file=sys.stderr)
@@ -130,7 +132,7 @@ def edit_argument(argument: str, edits: Collection[str], is_sweep: bool = False,
             raise ConfigError("edit", f"{text!r} asks for no change", WATCH_RECONSTRUCTION)
     if has_source and not any(text in edits for text in texts):
         return f"edit.target={value}"
-    readings = [[] if is_path(text) else parse_text(text, edits).requests for text in texts]
+    readings = [[] if is_path(text) else requests_in(text, edits) for text in texts]
     if all(len(requests) == 1 and requests[0].strength == 1 for requests in readings):
         meant = [request.edit for [request] in readings]
         if not any(request.is_prompt for [request] in readings):

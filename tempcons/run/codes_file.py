@@ -8,7 +8,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from tempcons.base.runtime.run_folder import RESULT_FILE
+from tempcons.base.runtime.run_files import RESULT_FILE
 from tempcons.consistency.setup.checks import checked_codes
 from tempcons.errors import InputError, WeightsError
 from tempcons.networks.weights.layouts import is_array

@@ -15,7 +15,7 @@ from tempcons.base.settings.per_person import settings_per_person
 from tempcons.base.settings.recipes import choose_domain, plain_values, resolve_recipes
 from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import build_dataclass, settings_of
-from tempcons.compositing.settings import LayerKind, StitchConfig
+from tempcons.compositing.settings import ON_MESH, LayerKind, StitchConfig
 from tempcons.consistency.plan import PhaseInput, possible_recipe
 from tempcons.consistency.settings import PHASE_NAMES, RECIPE, Recipe, build_recipe
 from tempcons.consistency.setup.method_settings import MethodSettings, build_method_settings
@@ -33,7 +33,6 @@ from tempcons.networks.training.settings import computes_on_gpu
 from tempcons.networks.weights.settings import FACE_RECOGNITION, FamilyConfig
 from tempcons.run.baselines.interface import Baseline
 from tempcons.run.bundled_targets import BUNDLED
-from tempcons.run.planning.layer_kinds import ON_MESH, layer_kind
 from tempcons.run.planning.unused_settings import warn_of_edit_with_people
 from tempcons.video.clip import ClipConfig
 from tempcons.video.output import RenderConfig
@@ -142,17 +141,22 @@ class Config(MethodSettings):
         return bool(self.compare or self.baselines or self.metrics.controls)
 
     @property
+    def all_parts(self) -> list[EditConfig]:
+        """The single edits of all people."""
+        return [part for person in (self, *self.others) for part in person.edit.parts]
+
+    @property
     def generated_parts(self) -> list[EditConfig]:
-        """The parts of the edit that the generator renders. Retouches replace it where the video is made of layers."""
+        """The parts of the edit that the generator renders. Stand-ins replace it where the video is made of layers."""
         has_layers = self.composites and self.stitch.detail and self.edit.domain == "in"
-        return [part for part in self.edit.parts if not has_layers or self.is_compared or not part.prompt_retouches]
+        return [part for part in self.edit.parts if not has_layers or self.is_compared or not part.stand_ins]
 
     @property
     def layer_kinds(self) -> list[LayerKind]:
         """The kinds of the layers that go through the phases. The run measures the first one."""
         if self.renders_every_frame:
             return ["replacement"] if self.generated_parts else []
-        kinds = {layer_kind(part, self.stitch) for part in self.generated_parts}
+        kinds = {self.stitch.layer_kind(part.layer_kind) for part in self.generated_parts}
         return [kind for kind in ("replacement", *ON_MESH) if kind in kinds]
 
     def recipe_of(self, kind: LayerKind) -> Recipe:
@@ -255,11 +259,6 @@ def with_pivots(
         inversion = plain_values(option)["inversion"]
         assert isinstance(inversion, dict)
         make_importable((component.target for component in components_in(inversion)), catalogue.folders)
-    if "pivot" in inversion and _is_pivoted(inversion, where):
+    if "pivot" in inversion and Component.from_setting(inversion, where).is_subclass(PivotedInversion):
         return inversion | {"pivot": with_pivots(inversion["pivot"], settings, catalogue, f"{where}.pivot")}
     return inversion
-
-
-def _is_pivoted(inversion: dict[str, Any], where: str) -> bool:
-    target = Component.from_setting(inversion, where).locate()
-    return isinstance(target, type) and issubclass(target, PivotedInversion)

@@ -14,14 +14,11 @@ import numpy as np
 
 from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.compositing.baking.build import LayerSource, make_layer
-from tempcons.compositing.baking.retouch import make_retouch_layer
 from tempcons.compositing.clip_layers import ClipLayer, SceneLayers
 from tempcons.compositing.composite import Composite
-from tempcons.compositing.effects import is_openly_licensed
-from tempcons.compositing.layer import Layer
+from tempcons.compositing.layer import Layer, in_stack_order
 from tempcons.compositing.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.compositing.settings import StitchConfig
-from tempcons.compositing.stack import in_stack_order
 from tempcons.consistency.edited_video import Rendering
 from tempcons.consistency.monitoring.measuring import Measurements
 from tempcons.consistency.settings import Recipe
@@ -97,14 +94,14 @@ class CompositedPerson(NamedTuple):
     clip: Clip
     composite: Composite
     rendered: list[tuple[str, PhaseResults]]  # the edit's name and result, for each generated layer that was asked for
-    sources: list[LayerSource | None]  # the inputs of each layer; None for a retouch
+    sources: list[LayerSource | None]  # the inputs of each layer; None for a ready one
 
     @property
     def references(self) -> PhaseResults | None:
-        """The result of the first layer that the user asked for; None if all are retouches."""
+        """The result of the first layer that the user asked for; None if none needs the generator."""
         return self.rendered[0][1] if self.rendered else None
 
-    def filter_layers(self) -> tuple[Layer, ...] | None:
+    def reusable_layers(self) -> tuple[Layer, ...] | None:
         """Return the layers of the longest scene; None if the edit needs the generator's pixels for each frame."""
         pairs = zip(self.composite.layers, self.sources, strict=True)
         asked = [layer for layer, source in pairs if not (source and source.spec.precedes_new_glasses)]
@@ -118,14 +115,14 @@ def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bo
 
     Args:
         for_any_edit: false inverts only what ``config.edit`` uses: reference frames for layers on the mesh, and nothing
-            for retouches, where all codes are the mean code.
+            for ready layers, where all codes are the mean code.
 
     Raises:
         TempconsError: there is no face, or the choice among several is ambiguous.
     """
     family = context.family
     needs_codes = for_any_edit or config.generated_parts
-    is_open = not needs_codes and all(is_openly_licensed(part.prompt_retouches) for part in config.edit.parts)
+    is_open = not needs_codes and all(layer.commercial_use for part in config.edit.parts for layer in part.stand_ins)
     with logged_stage("track and crop the face"):
         geometry = track_face(clip, config.align, family.size, context.cache, commercial_use=is_open)
         references = None if for_any_edit else _sufficient_references(config, EditProbe(geometry, family))
@@ -179,8 +176,8 @@ def edit_person(
     references = []
     sources: list[LayerSource | None] = []
     for planned in plan:
-        if planned.spec.retouch is not None:
-            layers.append(make_retouch_layer(planned.spec.retouch, person.geometry))
+        if planned.spec.ready is not None:
+            layers.append(planned.spec.ready.for_person(person.geometry))
             sources.append(None)
             continue
         rendered = render(planned)

@@ -43,7 +43,7 @@ def run_pipeline(config: Config, folder: str | Path) -> dict[str, float]:
             person = with_reconstruction(person, person_config, job.context)
             person_config = adapt_editors(person_config, person, job)
             edits.append(apply_edit(person_config, person, edits, job, edit_consistently))  # and bake the layers
-        files = deliver(edits, job)  # video, filter
+        files = deliver(edits, job)  # the video
         with nullcontext() if job.is_direct or config.dry_run else logged_stage("metrics and report"):
             report = evaluate(edits, job)  # baselines, metrics
             if config.dry_run:

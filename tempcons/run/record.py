@@ -6,7 +6,7 @@ Its entries are:
 - ``overrides``: the settings of the command.
 - ``settings``: each setting's value and each group's option, by its dotted name.
 - ``contents``: for each setting that names files, a digest of their contents.
-- ``code``: a digest of tempcons with its libraries, and one of each class or file of the user's.
+- ``code``: digests of the framework with its libraries, of its extension, and of the user's classes and files.
 - ``sources``: what each config file has set. It shows a file that was edited between two runs.
 """
 
@@ -25,14 +25,14 @@ from tempcons.base.cache.code_hash import hash_target
 from tempcons.base.cache.installation import installation_key
 from tempcons.base.runtime.loaded_code import ipython_shell
 from tempcons.base.runtime.run_files import MANIFEST, RECORD
+from tempcons.base.settings import extension
 from tempcons.base.settings.argument import is_within
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import components_in
+from tempcons.base.settings.edit_texts import is_path, split_path, split_strength
 from tempcons.base.settings.folders import PACKAGE, make_importable
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.quoting import CLIP, FILES, WEIGHTS
-from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE, effect_table
-from tempcons.editing.sentences.paths import is_path, split_path
 from tempcons.errors import InputError
 from tempcons.networks.training.settings import has_usable_gpu
 from tempcons.run.nested_settings import flattened
@@ -157,9 +157,10 @@ def code_digests(settings: Mapping[str, Any], catalogue: Catalogue, with_edits: 
     """
     if ipython_shell():  # %autoreload may have loaded an edited file
         _package_digest.cache_clear()
-    digests = {"tempcons": _package_digest()}
-    masks = [pigment.mask for effect in effect_table().effects.values() for pigment in effect.pigments]
-    digests["effects"] = make_key("effects", {"files": hash_named_files([os.environ.get(OWN_FILE_VARIABLE), masks])})
+    digests = {"tempcons": _package_digest(of_extension=False)}
+    if _needs_extension(settings, catalogue) and (extended := extension.load()):
+        files = hash_named_files(extended.own_files())
+        digests[extension.package] = make_key("code", {"code": _package_digest(of_extension=True), "files": files})
     edits = catalogue.listing("edit") if with_edits else {}
     bundled = Catalogue().names("edit")
     for name, values in edits.items():
@@ -171,9 +172,22 @@ def code_digests(settings: Mapping[str, Any], catalogue: Catalogue, with_edits: 
     return digests | {target: hash_target(target) for target in targets}
 
 
+def _needs_extension(settings: Mapping[str, Any], catalogue: Catalogue) -> bool:
+    """Return whether the edit, or a text in a stack or in ``people``, goes through the extension."""
+    edit = settings.get("edit") or {}
+    lists = [value if isinstance(value, list) else [value] for value in (edit.get("stack"), settings.get("people"))]
+    texts = [text for items in lists for item in filter(None, items) for text in str(item).partition("@")[0].split("+")]
+    names = {split_strength(text)[0] for text in texts if not is_path(text)}
+    if not names <= set(catalogue.names("edit")):
+        return True
+    return any(map(extension.is_needed_by, [edit, *(catalogue.load("edit", name) for name in names)]))
+
+
 @cache
-def _package_digest() -> str:
+def _package_digest(of_extension: bool) -> str:
     """Hash our files and libraries once. A process keeps running the code that it has loaded when a file is edited."""
     files = [path for pattern in ("*.py", "*.yaml", "*.png", "*.safetensors") for path in PACKAGE.rglob(pattern)]
+    folder = PACKAGE / extension.package.rpartition(".")[2]
+    files = [path for path in files if path.is_relative_to(folder) == of_extension]
     hashes = {path.relative_to(PACKAGE).as_posix(): hash_file_once(path) for path in files}
     return make_key("code", {"files": hashes, "installation": installation_key()})

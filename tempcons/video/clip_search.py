@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from tempcons.base.cache.usage import RUNS
-from tempcons.base.runtime.run_folder import is_run_folder
+from tempcons.base.runtime.run_files import is_run_folder
 from tempcons.base.settings.saved_run import SWEEP_FILE
 from tempcons.errors import InputError
 from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, holds_frames, image_paths, videos_and_subfolders

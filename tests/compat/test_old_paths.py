@@ -86,7 +86,7 @@ def test_a_pickle_finds_its_class():
 
 
 @pytest.mark.parametrize("is_imported", [False, True])
-@pytest.mark.parametrize("name", [*COMMANDS, "app"])
+@pytest.mark.parametrize("name", COMMANDS)
 @pytest.mark.filterwarnings("ignore:.*found in sys.modules")
 def test_a_subcommand_is_a_module_too(name, is_imported, monkeypatch, capsys):
     if is_imported and name in PACKAGES:
@@ -94,7 +94,7 @@ def test_a_subcommand_is_a_module_too(name, is_imported, monkeypatch, capsys):
     monkeypatch.setattr(sys, "argv", ["python", "--help"])
     with pytest.raises(SystemExit, match="0"):
         runpy.run_module(f"tempcons.{name}", run_name="__main__")
-    assert f"usage: tempcons {COMMANDS.get(name, name)}" in capsys.readouterr().out
+    assert f"usage: tempcons {COMMANDS[name]}" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(("old", "new"), TARGETS.items())

@@ -7,7 +7,7 @@ from PIL import Image
 from videos import demo_clip
 
 import tempcons
-from tempcons.faces.masks.trained_parser import trained_parser
+from tempcons.faces.masks.choice import TrainedParser
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import Tracker
 from tempcons.video.buffer import RgbBuffer
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.slow
 @pytest.mark.parametrize("colour", [(140, 190, 220), (240, 240, 240), (30, 30, 34), None], ids=str)
 def test_nothing_is_painted_on_a_mask(tmp_path, caplog, name, colour):
     frame = next(read_pyav(probe(demo_clip()), [0]))
-    [(_, [(head, _)])] = Tracker(PersonChoice(), trained_parser, 25)([RgbBuffer(frame)])
+    [(_, [(head, _)])] = Tracker(PersonChoice(), TrainedParser, 25)([RgbBuffer(frame)])
     masked, cloth = surgical_mask(frame, head, colour or (0, 0, 0))
     source = masked if colour else frame
     Image.fromarray(source).save(tmp_path / "me.png")

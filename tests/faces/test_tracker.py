@@ -7,7 +7,7 @@ from brushes import shared_clip
 from videos import demo_clip
 
 from tempcons.errors import ConfigError
-from tempcons.faces.masks.trained_parser import trained_parser
+from tempcons.faces.masks.choice import TrainedParser
 from tempcons.faces.mesh import CHIN, FOREHEAD, RIGHT_EYE
 from tempcons.faces.tracking.tracker import LAG, PersonChoice, Tracker
 from tempcons.video.buffer import RgbBuffer
@@ -28,7 +28,7 @@ def other(man):
 
 
 def follow(frames, face="auto", box=None):
-    tracker = Tracker(PersonChoice(face, box), trained_parser, 30)
+    tracker = Tracker(PersonChoice(face, box), TrainedParser, 30)
     return [heads for _, heads in tracker(map(RgbBuffer, frames))]
 
 
@@ -49,7 +49,7 @@ def test_a_moving_head_is_followed_without_lag_or_jitter(man):
 def test_frames_are_held_only_for_the_lag(man):
     read = []
     frames = (read.append(t) or RgbBuffer(man) for t in range(100))
-    next(Tracker(PersonChoice(), trained_parser, 30)(frames))
+    next(Tracker(PersonChoice(), TrainedParser, 30)(frames))
     assert len(read) == LAG + 1
 
 

@@ -1,11 +1,12 @@
-"""``python -m tempcons.app``, but only the clip named REFINED is inverted in the background.
+"""``tempcons app``, but only the clip named REFINED is inverted in the background.
 
 An inversion starts a process that imports PyTorch, and most of the page's tests never wait for its result.
 """
 
-import runpy
+import sys
 
-from tempcons.app.chosen_face import ChosenFace
+from tempcons.__main__ import main
+from tempcons.studio.app.chosen_face import ChosenFace
 
 REFINED = "talk.mp4"
 
@@ -17,4 +18,5 @@ if __name__ == "__main__":
             refine(face, part)
 
     ChosenFace.refine = refine_one_clip
-    runpy.run_module("tempcons.app", run_name="__main__")
+    sys.argv[1:1] = ["app"]
+    main()

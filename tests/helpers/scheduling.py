@@ -6,11 +6,12 @@ from xdist.scheduler import LoadFileScheduling
 # The longest work comes first, so that both processes end together. All files that begin with the same entry run in one
 # process, as they share a server or cached work. ``--durations`` shows what belongs here.
 LONGEST_FIRST = (
-    "tests/app/test_page_",
-    "tests/tools/keyframes/",
+    "tests/studio/app/test_page_",
+    "tests/studio/keyframes/",
     "tests/run/sweep/test_gpu_presets.py",
     "tests/run/test_stale_results.py",
     "tests/editing/styles/",
+    "tests/studio/example_styles/",
     "tests/test_flicker.py",
     "tests/test_reproduction.py",
     "tests/run/sweep/test_sweep.py",
@@ -21,7 +22,7 @@ LONGEST_FIRST = (
     "tests/test_ffhq.py",
     "tests/test_gpu_default.py",
     "tests/test_documented_commands.py",
-    "tests/tools/filters/test_real_people.py",
+    "tests/studio/filters/test_real_people.py",
     "tests/test_oracles.py",
     "tests/run/test_config.py",
     "tests/test_tutorial.py",

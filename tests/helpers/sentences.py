@@ -1,14 +1,14 @@
 """Score the parser on a file of sentences: ``python tests/helpers/sentences.py FILE``.
 
-tests/editing/sentences/sentences.tsv describes the format.
+tests/studio/sentences/sentences.tsv describes the format.
 """
 
 import sys
 from pathlib import Path
 
 from tempcons.base.settings.catalogue import Catalogue
-from tempcons.editing.sentences.parser import parse_text
 from tempcons.errors import ConfigError
+from tempcons.studio.sentences.parser import parse_text
 
 NAMES = Catalogue().names("edit")
 

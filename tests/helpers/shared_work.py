@@ -17,13 +17,13 @@ from tempcons.base.cache.keys import hash_file, hash_file_once
 from tempcons.faces.masks.person import segment_person
 from tempcons.networks import family
 from tempcons.networks.lite import LiteNetwork
-from tempcons.tools.keyframes import placement
+from tempcons.studio.keyframes import placement
 
 # Slow functions that depend on their arguments alone, with the modules that call them most.
 CALLERS = {
     dis_flow: ["compositing.keyframe_flow", "networks.flow", "base.arrays"],
-    segment_person: [f"tools.keyframes.{name}" for name in ("restyled_matte", "restyling", "separation", "sprites")],
-    placement._features: ["tools.keyframes.placement"],
+    segment_person: [f"studio.keyframes.{name}" for name in ("restyled_matte", "restyling", "separation", "sprites")],
+    placement._features: ["studio.keyframes.placement"],
 }
 SETTLED_S = 1  # a younger file could be written again without a change of its modification time
 

@@ -11,11 +11,11 @@ from safetensors.torch import save_file
 from tiny import STYLE_DIM, narrow_lpips, random_alexnet, tiny_mobile
 from torch import nn
 
+from experiments.weights.parser.network import HeadParser
 from tempcons.base.settings.frame_filter import PENCIL
 from tempcons.editing.styles.file import save_style
 from tempcons.faces.masks.choice import tracking_weights
 from tempcons.networks.face_encoder import FEATURES, FaceEncoder
-from tempcons.networks.head_parser import HeadParser
 from tempcons.networks.weights import arrays, assets, registry
 from tempcons.networks.weights.assets import save_asset
 from tempcons.networks.weights.load import LoadedGenerator

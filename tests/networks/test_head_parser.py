@@ -5,10 +5,10 @@ import numpy as np
 import torch
 from videos import demo_clip
 
+from experiments.weights.parser.network import CLASSES, HeadParser
 from tempcons.base.frames import to_images
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks.parsing import WideMasks, load_parser, parse
-from tempcons.networks.head_parser import CLASSES, HeadParser
 from tempcons.networks.weights.assets import load_asset
 from tempcons.video.read import probe, read_pyav
 

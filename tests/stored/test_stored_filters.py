@@ -9,10 +9,10 @@ from flat_face import face
 from PIL import Image
 
 import tempcons
-from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE
-from tempcons.compositing.layers.hair_colour import HairColour
-from tempcons.compositing.layers.tan import Tan
-from tempcons.compositing.stack import encode_layer
+from tempcons.studio.effects.layers.hair_colour import HairColour
+from tempcons.studio.effects.layers.tan import Tan
+from tempcons.studio.effects.table import OWN_FILE_VARIABLE
+from tempcons.studio.filters.stored_layers import encode_layer
 from tempcons.video.buffer import RgbBuffer
 
 STORED = Path(__file__).parent

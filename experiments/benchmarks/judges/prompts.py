@@ -21,7 +21,6 @@ from tempcons.api import compose
 from tempcons.base.cache import Cache
 from tempcons.base.frames import to_images
 from tempcons.base.runtime.allocator import keep_freed_memory
-from tempcons.commands.apply import split_settings
 from tempcons.compositing.image_ops import disc
 from tempcons.faces.crop import crop_to_source
 from tempcons.faces.masks.wide_crop import WideCrop
@@ -38,7 +37,9 @@ from tempcons.run.config import Config
 from tempcons.run.person import Person, invert_person
 from tempcons.run.pipeline import edit_consistently
 from tempcons.run.stages.each_person import composite_person
-from tempcons.run.stages.prompt_check import check_prompts, crop_with_hair
+from tempcons.run.stages.editors import check_results
+from tempcons.studio.commands.apply import split_settings
+from tempcons.studio.prompts.checks import crop_with_hair
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import read_clip
 from tempcons.video.clip_frames import Clip
@@ -114,7 +115,7 @@ def try_prompt(prompt: str, config: Config, person: Person, context: Context) ->
     warnings.setLevel(logging.WARNING)
     logger.addHandler(warnings)
     try:
-        config = check_prompts(replace(config, edit=compose(f"edit={prompt}").edit), person, context)
+        config = check_results(replace(config, edit=compose(f"edit={prompt}").edit), person, context)
         clip = composite_person(replace(config, draft=True), person, person.clip, context, edit_consistently).clip
         clip.frames.take(0)  # retouches are fitted when they are first painted
     finally:

@@ -20,16 +20,16 @@ from torch import Tensor
 from experiments.weights.generated_faces import load_base
 from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.editing.adaptation import add_difference
-from tempcons.editing.editor_settings import TEXT_MODEL_WEIGHTS
 from tempcons.editing.styles.generated import NoisyGenerator
-from tempcons.editing.words import vocabulary
 from tempcons.networks.mobile_stylegan import HEAD_SIZE
-from tempcons.networks.siglip import text_features, tokenize
-from tempcons.networks.siglip_image import image_features
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.assets import load_asset
 from tempcons.networks.weights.fetch import fetch
 from tempcons.networks.weights.load import load_clip
+from tempcons.studio.prompts import TEXT_MODEL_WEIGHTS
+from tempcons.studio.prompts.siglip import text_features, tokenize
+from tempcons.studio.prompts.siglip_image import image_features
+from tempcons.studio.prompts.text_model import vocabulary
 
 PROMPTS = {
     "photo": "a photo",

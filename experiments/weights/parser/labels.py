@@ -15,7 +15,6 @@ from scipy.special import expit, logit
 from experiments.weights.classifier import in_batches, read_faces
 from tempcons.base.arrays import blur
 from tempcons.compositing.image_ops import disc, is_monochrome, ramp
-from tempcons.compositing.layers.scalp import SKULL
 from tempcons.faces import mesh
 from tempcons.faces.attributes import attribute_features
 from tempcons.faces.masks.hands import HandTracker
@@ -29,6 +28,7 @@ from tempcons.networks.head_parser_lite import SIZE
 from tempcons.networks.lite import LiteNetwork
 from tempcons.networks.weights.assets import load_asset
 from tempcons.networks.weights.lite import load_lite
+from tempcons.studio.effects.layers.scalp import SKULL
 
 TEACHER_PX = 512  # side of the hair network's input
 VIEWS = (104, 1), (136, -1)  # padding in px and mirroring of the inputs whose logits are averaged

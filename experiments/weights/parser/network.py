@@ -15,7 +15,7 @@ CLASSES = ("face", "hair", "occluder", "glasses", "skin", "headwear", "backgroun
 
 
 class HeadParser(nn.Module):
-    """(B, 3, S, S) images in [-1, 1] to (B, len(CLASSES), S, S) logits; for training (:mod:`.head_parser_lite`)."""
+    """(B, 3, S, S) images in [-1, 1] to (B, len(CLASSES), S, S) logits. Runs use the faster ``head_parser_lite``."""
 
     TAP_CHANNELS = (16, 24, 40, 112)
     WIDTHS = (16, 24, 48, 64)

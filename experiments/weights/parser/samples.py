@@ -12,6 +12,7 @@ from numpy.random import Generator
 
 from experiments.weights.parser.frames import LabelledFrames
 from experiments.weights.parser.labels import Portraits
+from experiments.weights.parser.network import CLASSES
 from experiments.weights.parser.shapes import (
     X,
     Y,
@@ -34,7 +35,6 @@ from tempcons.faces.crop import source_to_crop
 from tempcons.faces.mesh_tracking import head_quad, map_mesh
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
-from tempcons.networks.head_parser import CLASSES
 from tempcons.networks.head_parser_lite import SIZE
 
 CHEEKS = [50, 280, 151]  # mesh points on plain skin

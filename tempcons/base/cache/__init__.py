@@ -1,4 +1,4 @@
-"""The on-disk cache of finished stages, and its keys. It may import ``settings`` and ``runtime``."""
+"""The on-disk cache of finished stages, and its keys."""
 
 # ruff: noqa: F401
 

@@ -1,1 +1,1 @@
-"""Support for a running process: threads, memory, progress and output files. It imports only ``errors``."""
+"""Support for a running process: threads, memory, progress and output files."""

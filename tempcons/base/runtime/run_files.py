@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import Any
 
 from tempcons.base.runtime.new_files import write_json
-from tempcons.base.runtime.run_folder import RESULT_FILE
 
 STATE = ".tempcons"
 LISTING = f"{STATE}/files.json"
 MANIFEST = "manifest.json"
+RESULT_FILE = "result.safetensors"  # the codes and the tuned weights
 
 # Patterns of the names that runs write. "FOLDER/**" stands for all that is in a folder.
 VIDEO = ("full.mp4", "full.mov", "full.webm")
@@ -118,3 +118,9 @@ def _read(path: Path) -> dict[str, Any]:
         return dict(json.loads(path.read_bytes()))
     except (OSError, ValueError, TypeError):  # there is none, or it is somebody else's
         return {}
+
+
+def is_run_folder(folder: Path) -> bool:
+    """Return whether a run or a sweep's job has written to this folder. It may be unfinished."""
+    is_saved_result = all(os.path.isfile(folder / name) for name in (RESULT_FILE, MANIFEST))
+    return is_saved_result or os.path.isfile(folder / "config" / "overrides.yaml")

@@ -1,4 +1,4 @@
 """Reads settings with Hydra, checks their types, builds the classes that they name, and translates their old names.
 
-It may import ``runtime``. The settings of a particular stage are defined next to that stage.
+The settings of a particular stage are defined next to that stage.
 """

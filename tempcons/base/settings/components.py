@@ -71,6 +71,10 @@ class Component:
             raise ConfigError("config", f"{setting} is not a class", "write MODULE.CLASS")
         return located
 
+    def is_subclass(self, base: type) -> bool:
+        """Return whether the target is a class that derives from ``base``."""
+        return isinstance(target := self.locate(), type) and issubclass(target, base)
+
     def parameters(self) -> list[str]:
         """Return the names of the arguments that the target declares."""
         target = self.locate()

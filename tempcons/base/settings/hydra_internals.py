@@ -113,17 +113,26 @@ def compose_privately(name: str | None, overrides: Sequence[str], with_hydra: bo
         return hydra.compose(name, overrides=list(overrides), return_hydra_config=with_hydra)
 
 
+def compose_for_flags(flags: argparse.Namespace) -> DictConfig:
+    """Compose the configuration of a command line as ``hydra.main`` would, with Hydra's section."""
+    with _loader(Path(flags.config_path or CONF), [flags.config_dir] if flags.config_dir else []) as loader:
+        return loader.load_configuration(flags.config_name or "config", flags.overrides, RunMode.RUN)
+
+
+@contextmanager
+def _loader(primary_folder: Path, folders: Sequence[Path]) -> Iterator[ConfigLoaderImpl]:
+    """Yield the private loader. Only it can be given further ``folders`` to search, and reads a single file."""
+    with private_hydra(primary_folder) as public:
+        for folder in folders:  # Hydra expects its schemas last
+            public.get_search_path().prepend("command-line", f"file://{folder}", SearchPathQuery("schema"))
+        yield ConfigLoaderImpl(public.get_search_path())
+
+
 def read_sources(
     primary: Path, overrides: Sequence[str], folders: Sequence[Path]
 ) -> tuple[list[ConfigFile], list[tuple[str, Any]]]:
-    """Return what Hydra merges, in order: the files, and the overrides' settings.
-
-    Only the private loader can be given further ``folders`` to search, and reads a single file.
-    """
-    with private_hydra(primary.parent) as public:
-        for folder in folders:  # Hydra expects its schemas last
-            public.get_search_path().prepend("command-line", f"file://{folder}", SearchPathQuery("schema"))
-        loader = ConfigLoaderImpl(public.get_search_path())
+    """Return what Hydra merges, in order: the files, and the overrides' settings."""
+    with _loader(primary.parent, folders) as loader:
         plan = loader.compute_defaults_list(primary.name, list(overrides), RunMode.RUN)
         files = []
         for default in plan.defaults:

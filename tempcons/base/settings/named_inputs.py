@@ -8,7 +8,7 @@ from typing import Any
 
 from omegaconf.errors import OmegaConfBaseException
 
-from tempcons.base.runtime.run_folder import RESULT_FILE
+from tempcons.base.runtime.run_files import RESULT_FILE
 
 NO_INPUTS = ("hydra", "output", "logger")
 FOLDERS = ("path", "codes", "examples", "folder")  # in other settings, a word such as "phase1" isn't meant as a folder

@@ -67,7 +67,6 @@ EDITORS = {
         "direction": "Direction",
         "ganspace": "GANSpace",
         "generator": "Style",
-        "generator_examples": "ExampleStyle",
         "generator_text": "TextStyle",
         "mapper": "Mapper",
         "mapper_text": "TextMapper",
@@ -75,8 +74,10 @@ EDITORS = {
         "style": "StyleSpaceDirection",
         "style_text": "GlobalDirection",
         "transformer": "LatentTransformer",
-        "words": "Prompt",
     }.items()
+} | {
+    "generator_examples": "tempcons.studio.example_styles.editor.ExampleStyle",
+    "words": "tempcons.studio.prompts.editor.Prompt",
 }
 OUT_OF_DOMAIN_KINDS = {"checkpoint", "generator", "generator_examples", "generator_text"}
 # Settings that every kind of edit accepted. They are dropped, with a warning, for an editor that lacks them.
@@ -93,6 +94,8 @@ FLOWS = {
 }
 # Bundled components that files and saved runs name by an earlier path. Settings are compared by these strings.
 TARGETS = {target.replace(".editing.", "."): target for target in INVERSIONS.values()} | {
+    "tempcons.editing.editors.ExampleStyle": EDITORS["generator_examples"],
+    "tempcons.editing.editors.Prompt": EDITORS["words"],
     "tempcons.sweep.callback.SweepCallback": "tempcons.run.sweep.callback.SweepCallback",
     "tempcons.training.wandb_logger.WandbRunLogger": "tempcons.networks.training.wandb_logger.WandbRunLogger",
     "tempcons.weights.flow.pretrained_raft": FLOWS["raft_small"],

@@ -11,11 +11,11 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur, masked_blur, resized, sample
-from tempcons.compositing.effect_settings.surface import SurfaceConfig, SurfaceRegion
 from tempcons.compositing.image_ops import gray, is_monochrome, ramp
 from tempcons.compositing.layers.displacement import fit_displacement
 from tempcons.compositing.layers.surface import CHART, DARK, LIGHT_BLUR, SCATTERING, Surface, chart_points, chart_raster
 from tempcons.compositing.reference_frames import ReferenceFrames, frame_quality
+from tempcons.compositing.settings import SurfaceConfig, SurfaceRegion
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.head import MASK_PX, Masks

@@ -8,7 +8,7 @@ import numpy as np
 from tempcons.base.arrays import blur
 from tempcons.base.frames import Frames, evenly_spaced
 from tempcons.compositing.image_ops import GRID, channel_max, disc, load_crop, ramp
-from tempcons.compositing.layers.scalp import above_ears
+from tempcons.compositing.matting import above_ears
 from tempcons.compositing.replacement.detail import removed_stubble_mask
 from tempcons.compositing.replacement.regions import (
     Region,

@@ -1,4 +1,1 @@
-"""The layer of a style: the generator's head, and one image filter for the rest of the frame.
-
-It may import the other folders of compositing, except ``baking``.
-"""
+"""The layer of a style: the generator's head, and one image filter for the rest of the frame."""

@@ -1,1 +1,1 @@
-"""The warping errors, the detail and the LPIPS of a video. It may import ``networks`` and ``base``."""
+"""The warping errors, the detail and the LPIPS of a video."""

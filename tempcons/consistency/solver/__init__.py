@@ -15,5 +15,5 @@ Four cases need more than that:
 - ``grain``: finds film grain, which must stay alive.
 - ``repair``: fills missed and broken frames.
 
-``pixels`` and ``guided_filter`` have the image filters. This folder may import ``base``.
+``pixels`` has the image filters.
 """

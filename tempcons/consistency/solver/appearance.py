@@ -14,8 +14,7 @@ from PIL import Image
 from tempcons.base.arrays import pixel_grid, sample, size_of
 from tempcons.base.frames import evenly_spaced, reduced_size
 from tempcons.base.runtime.streams import shared_cache
-from tempcons.consistency.solver.guided_filter import guided_filter
-from tempcons.consistency.solver.pixels import below
+from tempcons.consistency.solver.pixels import below, guided_filter
 from tempcons.consistency.solver.scene import SceneFrames
 
 COLOURS, PALETTE_FRAMES = 24, 16  # the size of the palette, and the number of frames that it is chosen from

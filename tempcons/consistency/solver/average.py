@@ -8,8 +8,7 @@ import numpy as np
 
 from tempcons.base.arrays import chained, fast_blur, halved, luma, resized, size_of, warp
 from tempcons.consistency.solver.appearance import FAINT
-from tempcons.consistency.solver.guided_filter import guided_filter
-from tempcons.consistency.solver.pixels import below, energy, fill, mean_colour, scaled, weighted
+from tempcons.consistency.solver.pixels import below, energy, fill, guided_filter, mean_colour, scaled, weighted
 from tempcons.consistency.solver.scene import Registered, detail_difference
 
 SHAPE_SIGMA_PX = 4.0  # a less smooth mean shape makes lips wavy

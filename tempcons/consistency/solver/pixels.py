@@ -4,10 +4,12 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import fast_blur, halved, luma, resized, size_of
+from tempcons.base.guided_filter import fit_locally
 
 FINEST_SIGMA_PX = 0.8
 FILL_WEIGHT = 0.05  # where the nearby weights sum to less than this, :func:`fill` averages over a wider area
 CONTRAST_WINDOW_PX, MIN_CONTRAST = 15, 8.0  # the window and the least contrast of :func:`normalise_contrast`
+GUIDED_SIGMA_PX, MIN_EDGE = 3.0, 8.0  # the window of :func:`guided_filter`, and the weakest edge that it keeps
 
 
 def energy(image: np.ndarray) -> np.ndarray:
@@ -86,3 +88,19 @@ def normalise_contrast(frame: np.ndarray) -> np.ndarray:
     difference = grey - cv2.blur(grey, window)
     contrast = np.sqrt(cv2.blur(difference**2, window).clip(0)) + MIN_CONTRAST
     return np.clip(128 + 40 * difference / contrast, 0, 255)
+
+
+def guided_filter(image: np.ndarray, guide: np.ndarray) -> np.ndarray:
+    """Smooth an image (H, W, C), so that it has edges only where a guide (H, W, 3 or 4) has."""
+    size = size_of(image)
+    height, width = halved(halved(size))
+
+    def mean(values: np.ndarray) -> np.ndarray:
+        return fast_blur(cv2.resize(values, (width, height)), GUIDED_SIGMA_PX / 4)
+
+    colours, values = (cv2.resize(full, (2 * width, 2 * height)) for full in (guide[..., :3], image))
+    slopes, offset = fit_locally(colours, values, mean, MIN_EDGE**2)
+    result = resized(offset, size)
+    for slope, channel in zip(slopes, cv2.split(guide), strict=False):
+        result += weighted(resized(slope, size), channel)
+    return result

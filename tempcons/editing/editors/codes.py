@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from tempcons.consistency.edited_video import ALL_LEVELS
 from tempcons.editing.editor import Edit, Editor
-from tempcons.editing.editor_settings import TEXT_MODEL_WEIGHTS, FileEditor, TextEditor, TrainedEditor
+from tempcons.editing.editor_settings import FileEditor, TrainedEditor
 from tempcons.errors import check_number
 
 if TYPE_CHECKING:
@@ -101,19 +101,6 @@ class SeFa(CodeEditor):
 
         direction = to_w_plus(sefa_direction(family.generator, self.component, self.rows), family.generator, self.rows)
         return lambda codes: direction, []
-
-
-@dataclass(frozen=True, kw_only=True)
-class Prompt(TextEditor, CodeEditor):
-    """The change between two prompts, in closed form (:mod:`tempcons.editing.words`)."""
-
-    def downloads(self) -> list[str]:
-        return list(TEXT_MODEL_WEIGHTS)
-
-    def change(self, family: Family, is_reversed: bool) -> Change:
-        from tempcons.editing.words import load_change
-
-        return load_change(self.source, self.target, is_reversed)
 
 
 @dataclass(frozen=True, kw_only=True)

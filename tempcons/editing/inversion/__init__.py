@@ -1,4 +1,1 @@
-"""Inversion: finds the latent codes of a clip's face crops, and fits the generator to them (paper, Section 3.1).
-
-It imports none of the other folders of editing.
-"""
+"""Inversion: finds the latent codes of a clip's face crops, and fits the generator to them (paper, Section 3.1)."""

@@ -1,4 +1,1 @@
-"""The tracker, which follows heads through a clip, tells people apart and chooses among them.
-
-It may import ``masks``.
-"""
+"""The tracker, which follows heads through a clip, tells people apart and chooses among them."""

@@ -1,4 +1,1 @@
-"""The one ``fit()`` that all trainings use, with its optimisers, callbacks and loggers.
-
-It may import ``base`` and the networks, but not ``weights``.
-"""
+"""The one ``fit()`` that all trainings use, with its optimisers, callbacks and loggers."""

@@ -187,21 +187,16 @@ def restore_best(module: pl.LightningModule, folder: Path, name: str) -> None:
 
 def _monitoring_checkpoint(config: TrainerConfig) -> Component:
     monitoring = (config.callbacks[name] for name in config.monitored)
-    found = [callback for callback in monitoring if _is_checkpoint(callback)]
+    found = [callback for callback in monitoring if callback.is_subclass(ModelCheckpoint)]
     if not found:
         remedy = "add '+callbacks.best={_target_:pytorch_lightning.callbacks.ModelCheckpoint,monitor:val/e_warp}'"
         raise ConfigError("config", "trainer.restore_best needs a ModelCheckpoint that monitors a metric", remedy)
     return found[0]  # as Lightning's ckpt_path="best" does
 
 
-def _is_checkpoint(callback: Component) -> bool:
-    target = callback.locate()
-    return isinstance(target, type) and issubclass(target, ModelCheckpoint)
-
-
 def _in_own_folder(callback: Component, phase: str) -> Component:
     """Give a ModelCheckpoint a subfolder for each phase, whose files would otherwise have the same names."""
-    if not (_is_checkpoint(callback) and (folder := callback.values.get("dirpath"))):
+    if not (callback.is_subclass(ModelCheckpoint) and (folder := callback.values.get("dirpath"))):
         return callback
     return Component(callback.values | {"dirpath": f"{folder}/{phase}"}, callback.where)
 

@@ -1,4 +1,1 @@
-"""Downloads, verifies, loads and stores weights. ``manifest.yaml`` lists the published files and their licences.
-
-It may import ``base`` and the networks, but not ``training``.
-"""
+"""Downloads, verifies, loads and stores weights. ``manifest.yaml`` lists the published files and their licences."""

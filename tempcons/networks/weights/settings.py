@@ -4,7 +4,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from tempcons.base.runtime.run_folder import RESULT_FILE
+from tempcons.base.runtime.run_files import RESULT_FILE
 from tempcons.base.settings.components import Component
 from tempcons.base.settings.typed import convert_value
 from tempcons.errors import ConfigError, check_number, near_names

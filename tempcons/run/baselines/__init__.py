@@ -1,1 +1,1 @@
-"""Other methods, and trivial controls, that a run measures next to its own result. It may import ``metrics``."""
+"""Other methods, and trivial controls, that a run measures next to its own result."""

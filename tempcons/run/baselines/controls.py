@@ -17,11 +17,11 @@ from torch import Tensor
 from tempcons.base.frames import Frames, write_frames
 from tempcons.base.warp import visible_xu, warp
 from tempcons.consistency.settings import Recipe
+from tempcons.consistency.stage_names import TARGET, TRIVIAL
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.render import render_frames
-from tempcons.run.baselines.control_names import TARGET, TRIVIAL
 from tempcons.run.cached_phases import CachedPhases
 
 

@@ -13,7 +13,7 @@ from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import TARGET, Component, is_component
 from tempcons.base.settings.typed import build_dataclass
 from tempcons.consistency.settings import Recipe
-from tempcons.consistency.stage_names import COMPARISONS, STAGES
+from tempcons.consistency.stage_names import COMPARISONS, CONTROLS, STAGES
 from tempcons.editing.config import EditConfig
 from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.load import load_edit
@@ -22,7 +22,6 @@ from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
 from tempcons.networks.render import render_frames
-from tempcons.run.baselines.control_names import CONTROLS
 from tempcons.run.baselines.dvp_settings import PriorSettings
 from tempcons.run.baselines.interface import Baseline
 from tempcons.video.clip import ClipConfig, read_clip

@@ -1,1 +1,1 @@
-"""Plans which layers an edit becomes on a given person. It may import both ``editing`` and ``compositing``."""
+"""Plans which layers an edit becomes on a given person."""

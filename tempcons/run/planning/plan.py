@@ -3,32 +3,28 @@
 import logging
 from dataclasses import astuple, dataclass, field, replace
 from math import ceil, copysign
-from typing import Any, NamedTuple, get_args
+from typing import NamedTuple, get_args
 
-from tempcons.compositing.effect_settings.retouch import Retouch
+import torch
+
+from tempcons.base.arrays import resized_square
+from tempcons.base.frames import to_frames
+from tempcons.compositing.image_ops import GRID, high_pass
 from tempcons.compositing.settings import LayerKind, LayerSpec, StitchConfig
 from tempcons.editing.config import EditConfig
+from tempcons.editing.load import load_edit
 from tempcons.editing.parse import parse_stack
-from tempcons.editing.sentences.scope import scope_of
 from tempcons.faces.attributes import TAKE_OFF
 from tempcons.faces.geometry import Geometry
-from tempcons.faces.region import Part
+from tempcons.faces.region import Part, rectangle
 from tempcons.networks.family import Family
-from tempcons.run.planning.eyes import leaves_eyes_unchanged
-from tempcons.run.planning.layer_kinds import layer_kind
 
 log = logging.getLogger(__name__)
 
-# What a replacement covers and protects if its prompt names only one part of the head.
-ONLY_PART: dict[str | None, dict[str, Any]] = {
-    "hair": {"protected_region": "face"},
-    "ears": {"protected_region": "face"},
-    "eyes": {"part": "eyes", "protected_region": "skin_tone"},
-    "mouth": {"part": "face", "protected_region": "upper_face"},
-}
-BUILD_ORDER = "replacement", "retouch", "surface", "accessory"  # the first that is generated is the one measured
-# Filters have the same limit. A stronger expression would fold the mesh.
-MAX_RETOUCH_STRENGTH = 3.0
+BUILD_ORDER = "replacement", "ready", "surface", "accessory"  # the first that is generated is the one measured
+EYES_BOX = (0.445, 0.5), (0.32, 0.68)  # rows and columns on the average face, as fractions of the side
+MAX_EYE_CHANGE = 0.345  # fraction of the eyes' structure; the prompt "closed eyes" changes 0.36
+MAX_PROBED_STRENGTH = 2.0  # above this strength, the effect at strength 1 is a poor predictor
 
 
 class PlannedLayer(NamedTuple):
@@ -47,7 +43,7 @@ class EditProbe:
     _results: dict[str, bool] = field(default_factory=dict)
 
     def leaves_eyes_unchanged(self, part: EditConfig) -> bool:
-        """See :func:`~tempcons.run.planning.eyes.leaves_eyes_unchanged`."""
+        """See :func:`leaves_eyes_unchanged`."""
         rounded = replace(part, strength=copysign(ceil(abs(part.strength)), part.strength))
         if (key := repr(rounded)) not in self._results:
             self._results[key] = leaves_eyes_unchanged(rounded, self.family)
@@ -60,21 +56,14 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         return [_merge_layers([PlannedLayer(part, _layer_spec(part, "replacement")) for part in edit.parts], edit)]
     layers = []
     for part in (part for part in edit.parts if part.strength):
-        if retouches := part.prompt_retouches:
-            layers += [_plan_retouch(part, retouch) for retouch in retouches]
+        if stand_ins := part.stand_ins:
+            layers += [PlannedLayer(part, LayerSpec("ready", ready=ready)) for ready in stand_ins]
             continue
-        layers += [_plan_retouch(part, retouch) for retouch in part.retouch if part.strength > 0]
-        spec = _layer_spec(part, layer_kind(part, stitch))
+        spec = _layer_spec(part, stitch.layer_kind(part.layer_kind))
         if spec.kind == "replacement" and not spec.removes_glasses:
-            scope = scope_of(part.target if part.layer == "auto" else "")
-            spec = replace(
-                spec, protected_region=part.protected_region, leaves_eyes_unchanged=probe.leaves_eyes_unchanged(part)
-            )
-            spec = replace(spec, **ONLY_PART.get(scope.only_part, {}))
-            if scope.removes_hair and part.strength > 0:
-                spec = replace(spec, protected_region="face_and_ears")
-                layers.append(_plan_retouch(part, Retouch("scalp")))
-        layers.append(PlannedLayer(part, spec))
+            leaves_eyes = probe.leaves_eyes_unchanged(part)
+            spec = replace(spec, protected_region=part.protected_region, leaves_eyes_unchanged=leaves_eyes)
+        layers += [PlannedLayer(part, layer) for layer in part.layers(spec)]
     if superseded := [layer for layer in layers if layer.spec.kind == "accessory"][:-1]:
         log.warning("edit: the stack adds several pairs of glasses; only the last one is used")
         layers = [layer for layer in layers if all(layer is not other for other in superseded)]
@@ -91,7 +80,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
 
     compatible: dict[tuple, list[PlannedLayer]] = {}
     for layer in sorted(layers, key=lambda layer: (BUILD_ORDER.index(layer.spec.kind), not layer.spec.removes_glasses)):
-        key = layer.spec.kind, layer.spec.removes_glasses, astuple(layer.spec.surface), repr(layer.spec.retouch)
+        key = layer.spec.kind, layer.spec.removes_glasses, astuple(layer.spec.surface), repr(layer.spec.ready)
         compatible.setdefault(key, []).append(layer)
     merged = [_merge_layers(group, edit) for group in compatible.values()]
     return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0: an empty layer that changes nothing
@@ -108,15 +97,9 @@ def _wears_in_any_scene(geometry: Geometry, attribute: str) -> bool:
     return any(geometry.wears(scene[0], attribute) for scene in geometry.aligned.scenes)
 
 
-def _plan_retouch(part: EditConfig, retouch: Retouch) -> PlannedLayer:
-    strength = min(part.strength * retouch.strength, MAX_RETOUCH_STRENGTH)
-    return PlannedLayer(part, LayerSpec("retouch", retouch=replace(retouch, strength=strength)))
-
-
 def _layer_spec(part: EditConfig, kind: LayerKind) -> LayerSpec:
     if kind != "replacement":
-        surface = scope_of(part.target).confine(part.surface) if part.layer == "auto" else part.surface
-        return LayerSpec(kind, surface=surface, tinted=part.tinted)
+        return LayerSpec(kind, surface=part.surface, tinted=part.tinted)
     source = part.single
     removes_glasses = source.part == "eyes" and part.total_strength < 0  # only glasses use this part
     spec = LayerSpec(kind, part.domain, part=source.part, removes_glasses=removes_glasses)
@@ -137,3 +120,18 @@ def _merge_layers(layers: list[PlannedLayer], parent: EditConfig) -> PlannedLaye
         replace(parent, name="+".join(edit.name for edit in edits), definition=None, strength=1.0, stack=list(edits)),
         spec,
     )
+
+
+@torch.no_grad()
+def leaves_eyes_unchanged(part: EditConfig, family: Family) -> bool:
+    """Return whether a single edit at its default strength hardly changes the eyes; False for a style.
+
+    The test uses the average face, because on narrow eyes even a beard direction closes them.
+    """
+    if part.domain == "out" or abs(part.strength) > MAX_PROBED_STRENGTH:
+        return False
+    before = family.mean_code[None].cpu(), family.generator.to("cpu")
+    after = load_edit(replace(part, strength=copysign(1, part.strength)), family).apply(*before)
+    faces = (to_frames(generator.synthesis(code))[0].astype("float32") for code, generator in (before, after))
+    old, new = (high_pass(resized_square(face, GRID))[rectangle(EYES_BOX, GRID)] for face in faces)
+    return bool(((new - old) ** 2).sum() < MAX_EYE_CHANGE * (old**2).sum())

@@ -8,6 +8,7 @@ from typing import Any
 import yaml
 
 from tempcons.base.settings.catalogue import Catalogue
+from tempcons.base.settings.extension import EDIT_SETTINGS
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.old_names import EDITOR_SETTINGS
 from tempcons.base.settings.per_person import SHARED
@@ -59,7 +60,7 @@ def given_settings(values: dict[str, Any]) -> list[str]:
     """
     option = "words" if values.get("name") == values.get("target", "") else values.get("name", "")
     own = Catalogue().listing("edit").get(option) or {family: values.get(family) for family in FAMILIES}
-    defaults = flattened(asdict(EditConfig("")) | _primary_config()["edit"] | own)
+    defaults = flattened(asdict(EditConfig("")) | EDIT_SETTINGS | _primary_config()["edit"] | own)
     labels = ("name", "description", "stack")
     return [name for name, value in flattened(values).items() if name not in labels and value != defaults.get(name)]
 
@@ -95,7 +96,7 @@ def _why_unused_by_layers(field: str, part: EditConfig, has_layers: bool) -> str
         return f"edit.strength is {'negative' if is_reversed else 'not negative'}"
     if field == "layer" and is_reversed and part.reversed_layer:
         return "edit.reversed_layer applies to a negative strength"
-    layer = (part.reversed_layer if is_reversed else None) or part.layer
+    layer = part.requested_layer
     possible = {None: LAYER_OF.values(), "auto": ("surface", "replacement")}.get(layer, (layer,))
     if field in LAYER_OF and LAYER_OF[field] not in possible:
         return f"it needs edit.layer={LAYER_OF[field]}, and {part.name} has {layer}"

@@ -1,1 +1,1 @@
-"""The report of a run: videos, tables, and a self-contained page. It may import ``baselines`` and ``metrics``."""
+"""The report of a run: videos, tables, and a self-contained page."""

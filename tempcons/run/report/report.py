@@ -22,12 +22,11 @@ from tempcons.consistency.metrics.common_pairs import describe_left_out
 from tempcons.consistency.metrics.evaluate import VideoMetrics, by_logged_key, logged_metrics, with_reduction
 from tempcons.consistency.monitoring.mask_images import PairMasks, load_masks
 from tempcons.consistency.settings import PHASE_NAMES, PLAN, USED
-from tempcons.consistency.stage_names import MOVED, SOURCE
+from tempcons.consistency.stage_names import CONTROLS, MOVED, SOURCE
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.settings import FACE_RECOGNITION
-from tempcons.run.baselines.control_names import CONTROLS
 from tempcons.run.config import Config
 from tempcons.run.metrics import delivered
 from tempcons.run.metrics.columns import columns_of, write_per_frame

@@ -1,4 +1,1 @@
-"""The stages that ``pipeline`` calls: set up a job, edit each person, deliver the video, and evaluate it.
-
-It may import all folders of a run except ``sweep``.
-"""
+"""The stages that ``pipeline`` calls: set up a job, edit each person, deliver the video, and evaluate it."""

@@ -1,4 +1,4 @@
-"""Writing the outputs of a run: the edited video or photo, the filter, and the report."""
+"""Writing the outputs of a run: the edited video or photo, and the report."""
 
 import logging
 import shlex
@@ -9,6 +9,7 @@ from tempcons.base.cache import write_json
 from tempcons.base.runtime.new_files import all_or_nothing
 from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
+from tempcons.base.settings import extension
 from tempcons.base.settings.help import program
 from tempcons.consistency.result_file import StoredResult, write_results
 from tempcons.consistency.settings import PLAN, USED
@@ -19,7 +20,6 @@ from tempcons.run.report.report import Run, provenance, write_report
 from tempcons.run.report.terminal import print_metrics
 from tempcons.run.stages.each_person import PersonResult, composited_clip
 from tempcons.run.stages.job import Job
-from tempcons.run.stages.saved_filter import save_run_filter
 from tempcons.video.buffer import Frame
 from tempcons.video.output import Targets, write_edited, write_full
 
@@ -27,7 +27,7 @@ log = logging.getLogger(__name__)
 
 
 def deliver(edits: Sequence[PersonResult], job: Job) -> dict[str, Path]:
-    """Write the edited video or photo and the first person's filter, and return the files by name.
+    """Write the edited video or photo and the first person's layers, and return the files by name.
 
     A dry run writes nothing, and neither does a run that ends with the aligned crops.
     """
@@ -51,8 +51,9 @@ def deliver(edits: Sequence[PersonResult], job: Job) -> dict[str, Path]:
             with opencv_in_one_thread():
                 files = write_edited(targets, job.clip, edit, config.render, title, config.draft)
     job.remove_earlier_run()
-    weights = provenance(config, job.clip, job.context)["weights"]
-    files |= save_run_filter(job.folder, config.edit.name, first.filter_layers(), weights)
+    if (extended := extension.load()) is not None:
+        weights = provenance(config, job.clip, job.context)["weights"]
+        files |= extended.save_layers(job.folder, config.edit.name, first.reusable_layers(), weights)
     if not job.is_direct:
         log.info("%s is finished; now it is measured", files["full"])
     return files

@@ -9,7 +9,6 @@ from tempcons.networks.weights import registry
 from tempcons.networks.weights.fetch import IS_DRY_RUN
 from tempcons.run.config import Config
 from tempcons.run.preflight import needed_files
-from tempcons.run.stages import prompt_check
 
 
 @contextmanager
@@ -19,7 +18,10 @@ def without_downloads(config: Config) -> Iterator[None]:
     Raises:
         NotCachedError: a stage needs one of them.
     """
-    names = [*needed_files(config), *tracking_weights(commercial_use=False), *prompt_check.downloads(config)]
+    names = [*needed_files(config), *tracking_weights(commercial_use=False)]
+    if config.composites:
+        edits = [person.edit for person in (config, *config.others) if person.edit.domain == "in"]
+        names += [name for edit in edits for part in edit.parts for name in part.result_check_weights]
     for item in map(registry.entry, dict.fromkeys(names)):
         if item.when_needed and not item.is_on_machine:
             print(f"a run would download {item.name}: {item.what} ({item.licence})")

@@ -11,10 +11,9 @@ from tempcons.networks.context import Context
 from tempcons.run.config import Config
 from tempcons.run.person import CompositedPerson, Person, PhaseResults, edit_person
 from tempcons.run.planning.plan import PlannedLayer, warn_if_nothing_to_remove
+from tempcons.run.stages.editors import check_results
 from tempcons.run.stages.job import Job
-from tempcons.run.stages.prompt_check import check_prompts
-from tempcons.run.stages.reference_frames import direct_edit, reference_indices
-from tempcons.run.stages.retouch_only import retouched_references
+from tempcons.run.stages.reference_frames import composited_references, direct_edit, reference_indices
 from tempcons.video.clip_frames import Clip
 
 log = logging.getLogger(__name__)
@@ -59,16 +58,16 @@ def apply_edit(
     if not job.composites:
         return PersonResult(config, person, method(config, person, None, job.context), None)
     context = job.context.without_logging() if earlier else job.context
-    config = check_prompts(config, person, context.without_logging())
+    config = check_results(config, person, context.without_logging())
     result = composite_person(config, person, composited_clip(earlier, job), context, method)
     references = result.references
     if references is None and config.is_compared:  # the other methods work on the generator's version
-        indices = reference_indices(person, LayerSpec("retouch"), config)
+        indices = reference_indices(person, LayerSpec("ready"), config)
         edited = direct_edit(person, config.edit, indices, replace(config, phase="direct"), context)
         references = PhaseResults(edited, {})
     elif references is None:
         log.info("edit: %s needs no generator; tempcons apply is faster still", config.edit.name)
-        references = retouched_references(person, result.clip, context)
+        references = composited_references(person, result.clip, context)
     return PersonResult(config, person, references, result)
 
 

@@ -12,13 +12,12 @@ from tempcons.base.frames import Frames
 from tempcons.consistency.additions.step_size import step_metrics
 from tempcons.consistency.metrics.evaluate import VideoMetrics
 from tempcons.consistency.settings import PLAN, USED
-from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
+from tempcons.consistency.stage_names import CONTROLS, MOVED, SOURCE, WARP
 from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.inversion.methods import inversion_name
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
-from tempcons.run.baselines.control_names import CONTROLS
 from tempcons.run.baselines.controls import controls
 from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.config import Config

@@ -12,7 +12,6 @@ from tempcons.base.runtime import run_files
 from tempcons.base.runtime.folder_claim import Claim, claim_folder, current_claim
 from tempcons.base.settings.named_inputs import named_inputs
 from tempcons.consistency.setup.checks import check_trainable
-from tempcons.editing.prompts import log_prompts
 from tempcons.networks.context import Context
 from tempcons.networks.device import explain_memory
 from tempcons.networks.family import load_family
@@ -95,8 +94,8 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
         context = Context(family, cache, trainer, config.seed, run_log.loggers, config.metrics.every_epochs)
         context = replace(context, log_id=run_log.id, log_gradients=config.metrics.gradients)
         config.edit.span.check(source.timestamps_s)
-        for person_config in (config, *config.others):
-            log_prompts(person_config.edit)
+        for part in config.all_parts:
+            part.log_texts()
         if is_photo:
             log.info("%s is a photo, so the phases and the metrics are skipped", source.source.name)
         with time_left(config, source):
@@ -114,7 +113,6 @@ def _output_names(config: Config, is_photo: bool) -> list[str]:
         names += [*run_files.REPORT, *(f"{glob.escape(name)}.mp4" for name in config.baselines)]
         if config.compare is not None:
             names += [f"recipe_{config.compare.recipe}.mp4"]
-    editors = [part.editor for person in (config, *config.others) for part in person.edit.parts]
-    if any(getattr(editor, "examples", None) for editor in editors):
+    if any(getattr(part.editor, "examples", None) for part in config.all_parts):
         names += run_files.STYLE
     return names

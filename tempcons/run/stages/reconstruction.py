@@ -20,7 +20,7 @@ FIT_GENERATOR = "Use an inversion that fits the generator to the person, such as
 
 
 def with_reconstruction(person: Person, config: Config, context: Context) -> Person:
-    """Measure a person's reconstruction, and warn if it is poor. Drafts and retouches have none."""
+    """Measure a person's reconstruction, and warn if it is poor. A draft has none, nor has an edit without codes."""
     if config.draft or not config.generated_parts:
         return person
     reconstruction = measure_reconstruction(person.latents, person.inverted.frames, context)

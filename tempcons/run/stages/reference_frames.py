@@ -4,18 +4,22 @@ from dataclasses import replace
 
 import numpy as np
 
+from tempcons.base.cache import make_key
 from tempcons.compositing.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.compositing.replacement.propagation import dense_references
 from tempcons.compositing.settings import LayerSpec
+from tempcons.consistency.edited_video import Rendering
 from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import edit
+from tempcons.faces.align import crops_of, store_crops
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.opening_masks import OpeningMasks
 from tempcons.faces.openings import measure_openings, opening_rarity
 from tempcons.networks.context import Context
 from tempcons.run.config import Config
-from tempcons.run.person import Person
+from tempcons.run.person import Person, PhaseResults
 from tempcons.run.stages.person_masks import person_masks
+from tempcons.video.clip_frames import Clip
 
 DRAFT_SPACING = 3.0  # factor on the reference frame spacing of a draft's replacement layer
 
@@ -62,3 +66,16 @@ def direct_edit(
         return edited
     subject = person_masks(references.geometry, context.cache) if edited.can_follow_source else None
     return replace(edited, masks=OpeningMasks(openings, subject))
+
+
+def composited_references(person: Person, composited: Clip, context: Context) -> PhaseResults:
+    """For an edit that needs no generator, return crops of the composited clip in place of the direct edit."""
+    person = person.select(select_references(person.geometry, MAX_PER_SCENE))
+    aligned = person.inverted
+    latents = person.latents
+    references = composited.at(person.inverted.frame_ids)
+    key = make_key("composited", {"clip": references, "aligned": aligned})
+    crops = replace(aligned, frames=crops_of(references, aligned.quads, context.family.size), key=key)
+    unedited = Rendering(codes=latents.codes, generator=latents.generator, frames=aligned.frames)
+    edited = replace(unedited, frames=store_crops(crops, context.cache).frames)
+    return PhaseResults(EditedCrops.of(edited, unedited, aligned, domain="in"), {})

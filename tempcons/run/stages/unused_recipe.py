@@ -4,7 +4,7 @@ import logging
 from collections.abc import Iterator
 from dataclasses import replace
 
-from tempcons.compositing.settings import MAX_PER_SCENE
+from tempcons.compositing.settings import MAX_PER_SCENE, ON_MESH
 from tempcons.consistency.edited_video import anchor_windows
 from tempcons.consistency.generator_phase import tunes_kernels
 from tempcons.consistency.pairs import frame_pairs
@@ -16,7 +16,6 @@ from tempcons.consistency.setup.unused_settings import (
 from tempcons.editing.inversion.methods import Encoder
 from tempcons.networks.family import Family
 from tempcons.run.config import Config
-from tempcons.run.planning.layer_kinds import ON_MESH
 
 log = logging.getLogger(__name__)
 

@@ -1,4 +1,1 @@
-"""Sweeps: ``python train.py -m lambda_r=50,100`` runs one, and ``tempcons sweep`` reads its results.
-
-It may import all other folders of a run.
-"""
+"""Sweeps: ``python train.py -m lambda_r=50,100`` runs one, and ``tempcons sweep`` reads its results."""

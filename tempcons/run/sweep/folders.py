@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from tempcons.base.runtime.run_folder import is_run_folder
+from tempcons.base.runtime.run_files import is_run_folder
 from tempcons.base.settings.saved_run import SWEEP_FILE, read_when_written
 from tempcons.errors import InputError
 from tempcons.run.sweep.history import COMMANDS

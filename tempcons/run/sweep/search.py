@@ -9,9 +9,8 @@ from typing import Any
 
 from omegaconf import DictConfig, OmegaConf, flag_override
 
-from tempcons.consistency.stage_names import COMPARISONS
+from tempcons.consistency.stage_names import COMPARISONS, CONTROLS
 from tempcons.errors import ConfigError, near_names
-from tempcons.run.baselines.control_names import CONTROLS
 
 log = logging.getLogger(__name__)
 

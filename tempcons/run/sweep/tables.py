@@ -12,8 +12,8 @@ from pathlib import Path
 import pandas as pd
 
 from tempcons.base.settings.quoting import CLIP
+from tempcons.consistency.stage_names import CONTROLS
 from tempcons.errors import InputError
-from tempcons.run.baselines.control_names import CONTROLS
 from tempcons.run.metrics.table import decimals_for
 from tempcons.run.sweep.clips import clip_columns, common_clips, describe_left_out
 from tempcons.run.sweep.results import GAINS, METRIC_COLUMNS, PERCENTAGES, RECONSTRUCTION

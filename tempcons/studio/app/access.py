@@ -15,8 +15,8 @@ from weakref import WeakSet
 
 from aiohttp import web
 
-from tempcons.app.peers import is_own_connection
 from tempcons.errors import ConfigError
+from tempcons.studio.app.peers import is_own_connection
 
 LOCAL = ("127.0.0.1", "localhost")
 PAGES = ("/", "/clean")  # the pages that other sites may link to

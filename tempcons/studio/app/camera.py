@@ -13,10 +13,15 @@ from pathlib import Path
 
 from aiohttp import WSCloseCode, web
 
-from tempcons.app.finished import Results
-from tempcons.app.library import Choice, parse_person
-from tempcons.app.messages import describe_error
-from tempcons.app.preview import (
+from tempcons.errors import ConfigError, TempconsError
+from tempcons.faces.head import Head, TrackedHead
+from tempcons.faces.masks.choice import choose_parser
+from tempcons.faces.tracking.selection import PersonChoice
+from tempcons.faces.tracking.tracker import Tracker
+from tempcons.studio.app.finished import Results
+from tempcons.studio.app.library import Choice, parse_person
+from tempcons.studio.app.messages import describe_error
+from tempcons.studio.app.preview import (
     PreviewRenderer,
     Weighted,
     allows_commercial_use,
@@ -24,14 +29,9 @@ from tempcons.app.preview import (
     encode_jpeg,
     render_tile,
 )
-from tempcons.app.transfers import download_filter, jpeg_response, receive
-from tempcons.app.workspace import Workspace
-from tempcons.errors import ConfigError, TempconsError
-from tempcons.faces.head import Head, TrackedHead
-from tempcons.faces.masks.choice import choose_parser
-from tempcons.faces.tracking.selection import PersonChoice
-from tempcons.faces.tracking.tracker import Tracker
-from tempcons.tools.keyframes.canvas import frontal_cost
+from tempcons.studio.app.transfers import download_filter, jpeg_response, receive
+from tempcons.studio.app.workspace import Workspace
+from tempcons.studio.keyframes.canvas import frontal_cost
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip
 from tempcons.video.output import Targets, write_full

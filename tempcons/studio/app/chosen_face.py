@@ -12,23 +12,23 @@ from typing import NamedTuple
 
 import numpy as np
 
-from tempcons.app import generator_process
-from tempcons.app.heads import Heads
-from tempcons.app.jobs import NICENESS, WorkerProcess
-from tempcons.app.library import Choice
-from tempcons.app.opening import Opened, clamp_part, format_place
-from tempcons.app.preview import Weighted
-from tempcons.app.tiles import NEED_INVERSION
-from tempcons.app.tracking import Subject
-from tempcons.app.worker import IDLE
-from tempcons.app.workspace import Workspace
 from tempcons.base.frames import evenly_spaced
 from tempcons.base.runtime.time_left import INVERSION, equivalent_frames
 from tempcons.base.settings.per_person import face_box_at
-from tempcons.compositing.filter import Filter
 from tempcons.errors import FaceChoiceError, TempconsError
 from tempcons.faces.detection import Detection
-from tempcons.tools.keyframes.canvas import frontal_cost
+from tempcons.studio.app import generator_process
+from tempcons.studio.app.heads import Heads
+from tempcons.studio.app.jobs import NICENESS, WorkerProcess
+from tempcons.studio.app.library import Choice
+from tempcons.studio.app.opening import Opened, clamp_part, format_place
+from tempcons.studio.app.preview import Weighted
+from tempcons.studio.app.tiles import NEED_INVERSION
+from tempcons.studio.app.tracking import Subject
+from tempcons.studio.app.worker import IDLE
+from tempcons.studio.app.workspace import Workspace
+from tempcons.studio.filters.filter import Filter
+from tempcons.studio.keyframes.canvas import frontal_cost
 
 POSTER_FRAMES = 20  # tiles and quick bakes use the best of this many frames, which is longer than a blink
 MAX_REFINED_FRAMES = 600  # a longer part is not inverted for the preview

@@ -10,21 +10,21 @@ from pathlib import Path
 
 from aiohttp import web
 
-from tempcons.app.export import Export, Plan
-from tempcons.app.finished import Results
-from tempcons.app.keyframes import bake_keyframe, painted_canvas, timeline_marks, without_keyframe
-from tempcons.app.library import Painting
-from tempcons.app.messages import describe_error
-from tempcons.app.opening import open_file
-from tempcons.app.pictures import PreviewImage, render_frame, render_portrait
-from tempcons.app.planning import plan_export, plan_run
-from tempcons.app.preview import encode_jpeg
-from tempcons.app.session import Session
-from tempcons.app.sessions import Sessions
-from tempcons.app.transfers import SOURCE, download, download_filter, jpeg_response, receive
-from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError, TempconsError
 from tempcons.networks.weights.fetch import fetch_packaged
+from tempcons.studio.app.export import Export, Plan
+from tempcons.studio.app.finished import Results
+from tempcons.studio.app.keyframes import bake_keyframe, painted_canvas, timeline_marks, without_keyframe
+from tempcons.studio.app.library import Painting
+from tempcons.studio.app.messages import describe_error
+from tempcons.studio.app.opening import open_file
+from tempcons.studio.app.pictures import PreviewImage, render_frame, render_portrait
+from tempcons.studio.app.planning import plan_export, plan_run
+from tempcons.studio.app.preview import encode_jpeg
+from tempcons.studio.app.session import Session
+from tempcons.studio.app.sessions import Sessions
+from tempcons.studio.app.transfers import SOURCE, download, download_filter, jpeg_response, receive
+from tempcons.studio.app.workspace import Workspace
 from tempcons.video.clip import DEMO, ClipConfig, find_source
 from tempcons.video.span import Span
 

@@ -13,7 +13,6 @@ from torch import Tensor
 
 from tempcons.base.cache import Cache, make_key
 from tempcons.base.frames import Frames, to_frames
-from tempcons.compositing.filter import Filter
 from tempcons.compositing.reference_frames import select_references
 from tempcons.compositing.settings import StitchConfig
 from tempcons.consistency.edited_video import Rendering
@@ -31,6 +30,7 @@ from tempcons.run.config import Config
 from tempcons.run.person import CompositedPerson, Person, PhaseResults, edit_person, invert_person
 from tempcons.run.planning.plan import PlannedLayer, plan_layers
 from tempcons.run.preflight import fetch_files
+from tempcons.studio.filters.filter import Filter
 from tempcons.video.clip import read_clip
 
 NOISE_STEP = 0.25  # the noise is computed for multiples of this strength, so nearby slider values share it
@@ -57,7 +57,7 @@ class FrameEditor:
         person, best = max(self.scenes, key=lambda scene: len(scene[0].aligned.frame_ids))
         if any(layer.spec.kind == "replacement" for layer in plan_layers(edit, self.stitch, person.probe)):
             return None
-        layers = self._edit(int(person.aligned.frame_ids[best]), edit, background=None).filter_layers()
+        layers = self._edit(int(person.aligned.frame_ids[best]), edit, background=None).reusable_layers()
         return Filter(edit.name, layers or (), self.licences, commercial_use=False)
 
     @torch.no_grad()

@@ -8,12 +8,6 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from tempcons.app.chosen_face import job_kind, part_arguments
-from tempcons.app.finished import Finished, Results, main_file
-from tempcons.app.handover import save_handover
-from tempcons.app.jobs import NICENESS, POLL_S, WorkerProcess
-from tempcons.app.own_styles import OwnStyle
-from tempcons.app.workspace import Workspace
 from tempcons.base.runtime.events import WRITE_VIDEO
 from tempcons.base.runtime.time_left import (
     PHASES,
@@ -25,9 +19,15 @@ from tempcons.base.runtime.time_left import (
     load_durations,
     run_stages,
 )
-from tempcons.compositing.filter import Filter
-from tempcons.compositing.filter_file import SUFFIX, save_filter
 from tempcons.errors import TempconsError
+from tempcons.studio.app.chosen_face import job_kind, part_arguments
+from tempcons.studio.app.finished import Finished, Results, main_file
+from tempcons.studio.app.handover import save_handover
+from tempcons.studio.app.jobs import NICENESS, POLL_S, WorkerProcess
+from tempcons.studio.app.own_styles import OwnStyle
+from tempcons.studio.app.workspace import Workspace
+from tempcons.studio.filters.file import SUFFIX, save_filter
+from tempcons.studio.filters.filter import Filter
 from tempcons.video.clip_frames import Clip
 from tempcons.video.span import Span
 

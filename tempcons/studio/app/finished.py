@@ -13,11 +13,11 @@ from pathlib import Path
 
 import yaml
 
-from tempcons.app.playback import needs_copy
-from tempcons.app.sliders import title_and_range
 from tempcons.base.runtime.new_files import write_json
 from tempcons.base.settings.argument import key_value_pairs
 from tempcons.errors import InputError
+from tempcons.studio.app.playback import needs_copy
+from tempcons.studio.app.sliders import title_and_range
 
 RESULTS_ROUTE, REPORTS_ROUTE = "/outputs/app", "/reports"
 RECORD = "result.json"

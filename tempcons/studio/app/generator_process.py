@@ -11,16 +11,16 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from tempcons.api import compose
-from tempcons.app.notes import forward_warnings
 from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.folders import folders_in
-from tempcons.compositing.filter import Filter
+from tempcons.studio.app.notes import forward_warnings
+from tempcons.studio.filters.filter import Filter
 from tempcons.video.span import Span
 
 if TYPE_CHECKING:
-    from tempcons.app.editor import FrameEditor
     from tempcons.editing.config import EditConfig
+    from tempcons.studio.app.editor import FrameEditor
 
 # This many editors stay open: a quick and a refined one for each of three people. Others reopen from the cache.
 MAX_EDITORS = 6
@@ -33,15 +33,15 @@ def prepare(arguments: Arguments) -> None:
     """Check the settings, fetch the generator, and import what the first edit needs."""
     config = compose(*arguments)
     with uncollected_imports():
-        from tempcons.app import editor  # noqa: F401
         from tempcons.run.preflight import fetch_files
+        from tempcons.studio.app import editor  # noqa: F401
 
     fetch_files(config)
 
 
 @lru_cache(maxsize=MAX_EDITORS)
 def _editor(arguments: Arguments) -> FrameEditor:
-    from tempcons.app.editor import open_editor
+    from tempcons.studio.app.editor import open_editor
 
     return open_editor(compose(*arguments))
 
@@ -87,16 +87,16 @@ def check_style(path: Path, family: str) -> None:
 def files_for_text(texts: Sequence[str], family: str) -> list[str]:
     """Check that texts can be read, and return the names of the weights that they need."""
     from tempcons.editing.parse import parse_stack
-    from tempcons.editing.prompts import check_texts
 
     edit = parse_stack(texts, family)
-    check_texts(edit)
+    for part in edit.parts:
+        part.check_texts()
     return edit.official_weights()
 
 
 def is_renderable_text(texts: Sequence[str], family: str) -> bool:
     """Return whether the generator's faces can show what the texts say."""
     from tempcons.editing.parse import parse_stack
-    from tempcons.editing.prompts import is_renderable
+    from tempcons.studio.prompts.checks import is_renderable
 
     return all(map(is_renderable, parse_stack(texts, family).parts))

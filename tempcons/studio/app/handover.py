@@ -14,11 +14,11 @@ import numpy as np
 from safetensors.numpy import load_file, save_file
 
 from tempcons.base.settings.typed import settings_of
-from tempcons.compositing.filter import Filter
-from tempcons.compositing.filter_file import SUFFIX, load_filter, save_filter
 from tempcons.compositing.layer import Arrays
-from tempcons.compositing.layers.portrait.layer import Portrait
-from tempcons.compositing.layers.portrait.restyled_frames import RestyledFrames
+from tempcons.studio.filters.file import SUFFIX, load_filter, save_filter
+from tempcons.studio.filters.filter import Filter
+from tempcons.studio.filters.portrait.layer import Portrait
+from tempcons.studio.filters.portrait.restyled_frames import RestyledFrames
 
 FILTER_FILE, PORTRAITS_FILE = f"filter{SUFFIX}", f"portraits{SUFFIX}"
 

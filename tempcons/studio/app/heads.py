@@ -3,9 +3,9 @@
 import asyncio
 from contextlib import suppress
 
-from tempcons.app.tracking import PreviewFrames, Subject, Tracked, track_frames
-from tempcons.app.workspace import Workspace
 from tempcons.errors import TempconsError
+from tempcons.studio.app.tracking import PreviewFrames, Subject, Tracked, track_frames
+from tempcons.studio.app.workspace import Workspace
 
 LOOKAHEAD = 45  # frames that are tracked beyond the last requested one
 BATCH = 3  # frames per call to the tracker; few, because a request must wait for the running call

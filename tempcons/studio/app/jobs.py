@@ -16,9 +16,9 @@ from threading import Timer
 import psutil
 
 from tempcons import errors
-from tempcons.app.worker import ERROR_SUFFIX, EVENTS_SUFFIX, NOTES_SUFFIX
 from tempcons.base.runtime.events import Event
 from tempcons.base.runtime.time_left import Estimate, Progress, Stage, load_durations, save_durations
+from tempcons.studio.app.worker import ERROR_SUFFIX, EVENTS_SUFFIX, NOTES_SUFFIX
 
 STOPPED = 130, -signal.SIGINT, 0xC000013A  # the exit codes of an interrupted process; Windows uses the last
 POLL_S = 0.1
@@ -59,7 +59,7 @@ class WorkerProcess:
         self._killer: Timer | None = None
         log.with_suffix(EVENTS_SUFFIX).write_bytes(b"")
         log.with_suffix(ERROR_SUFFIX).unlink(missing_ok=True)
-        worker = [sys.executable, "-m", "tempcons.app.worker"]
+        worker = [sys.executable, "-m", "tempcons.studio.app.worker"]
         with log.open("w", encoding="utf-8") as file:
             # A process group of its own, so that it is stopped apart from the server. Not a session of its own: Linux
             # divides the processor evenly among sessions, whatever their niceness.

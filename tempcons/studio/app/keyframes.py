@@ -7,18 +7,18 @@ from typing import Any
 
 import numpy as np
 
-from tempcons.app.library import Painting
-from tempcons.app.opening import clamp_part
-from tempcons.app.session import Session
 from tempcons.compositing.renderer import Renderer
 from tempcons.faces.head import TrackedHead
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import LAG
-from tempcons.tools.filters.settings import ApplySettings
-from tempcons.tools.keyframes.canvas import encode_frame, frame_id_in
-from tempcons.tools.keyframes.filters import Baked, PaintedKeyframe, bake_pictures
-from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.settings import PaintSettings
+from tempcons.studio.app.library import Painting
+from tempcons.studio.app.opening import clamp_part
+from tempcons.studio.app.session import Session
+from tempcons.studio.filters.settings import ApplySettings
+from tempcons.studio.keyframes.canvas import encode_frame, frame_id_in
+from tempcons.studio.keyframes.filters import Baked, PaintedKeyframe, bake_pictures
+from tempcons.studio.keyframes.footage import Footage
+from tempcons.studio.keyframes.settings import PaintSettings
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig
 

@@ -7,15 +7,15 @@ from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
-from tempcons.app.own_styles import OwnStyle
-from tempcons.app.tiles import OWN, Tile, list_tiles
-from tempcons.compositing.filter import Filter
 from tempcons.compositing.layers.accessory import Glasses
-from tempcons.editing.sentences.parser import parse_text
 from tempcons.errors import ConfigError
-from tempcons.tools.filters.catalogue import ALIASES, filter_for_requests, filter_names, find_filter
-from tempcons.tools.filters.settings import MAX_STRENGTH
-from tempcons.tools.keyframes.filters import Baked
+from tempcons.studio.app.own_styles import OwnStyle
+from tempcons.studio.app.tiles import OWN, Tile, list_tiles
+from tempcons.studio.effects.retouch import MAX_STRENGTH
+from tempcons.studio.filters.catalogue import ALIASES, filter_for_requests, filter_names, find_filter
+from tempcons.studio.filters.filter import Filter
+from tempcons.studio.keyframes.filters import Baked
+from tempcons.studio.sentences.parser import parse_text
 
 OWN_PREFIX, STYLE_PREFIX = "own:", "own_style_"
 CHOICE = re.compile(r"(?P<name>.+?)(:(?P<strength>-?\d(\.\d+)?))?")

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import numpy as np
 
-from tempcons.app.tracking import PreviewFrames
 from tempcons.base.frames import evenly_spaced
 from tempcons.errors import ConfigError, NoFaceError
 from tempcons.faces.detection import Detection
@@ -14,7 +13,8 @@ from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.tracking.selection import PersonChoice, choose
 from tempcons.faces.tracking.stillness import deformations, without_portraits
 from tempcons.faces.tracking.tracker import Tracker
-from tempcons.tools.filters.settings import ApplySettings
+from tempcons.studio.app.tracking import PreviewFrames
+from tempcons.studio.filters.settings import ApplySettings
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import FEWEST, ClipConfig, open_clip
 

@@ -8,7 +8,7 @@ from typing import Self
 from tempcons.api import setting
 from tempcons.base.settings.argument import Argument
 from tempcons.run.arguments import compose
-from tempcons.tools.filters.settings import SETTINGS, ApplySettings, parse_settings
+from tempcons.studio.filters.settings import SETTINGS, ApplySettings, parse_settings
 
 # Frames without a face are kept, so somebody who looks away still gets a video. W&B is off, because its logs would be
 # deleted with the temporary folder.

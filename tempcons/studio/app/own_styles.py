@@ -7,8 +7,8 @@ from pathlib import Path
 import yaml
 
 from tempcons.base.settings.catalogue import Catalogue
-from tempcons.compositing.filter_file import SUFFIX
 from tempcons.errors import InputError
+from tempcons.studio.filters.file import SUFFIX
 
 
 @dataclass(frozen=True)

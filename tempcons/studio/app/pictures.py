@@ -6,11 +6,11 @@ from functools import partial
 
 import numpy as np
 
-from tempcons.app import generator_process
-from tempcons.app.chosen_face import ChosenFace
-from tempcons.app.library import Choice
-from tempcons.app.preview import Weighted, allows_commercial_use, encode_jpeg, render_tile
-from tempcons.app.session import Session
+from tempcons.studio.app import generator_process
+from tempcons.studio.app.chosen_face import ChosenFace
+from tempcons.studio.app.library import Choice
+from tempcons.studio.app.preview import Weighted, allows_commercial_use, encode_jpeg, render_tile
+from tempcons.studio.app.session import Session
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.span import Span
 

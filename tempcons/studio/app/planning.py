@@ -3,15 +3,15 @@
 import re
 from collections.abc import Sequence
 
-from tempcons.app.chosen_face import MAX_REFINED_FRAMES, box_argument, part_arguments
-from tempcons.app.export import FilterPass, Plan, span_arguments
-from tempcons.app.finished import edits_in
-from tempcons.app.library import Choice
-from tempcons.app.pictures import Edits
-from tempcons.app.preview import combine
-from tempcons.app.session import Session
 from tempcons.base.settings.argument import key_value_pairs
 from tempcons.errors import ConfigError, InputError
+from tempcons.studio.app.chosen_face import MAX_REFINED_FRAMES, box_argument, part_arguments
+from tempcons.studio.app.export import FilterPass, Plan, span_arguments
+from tempcons.studio.app.finished import edits_in
+from tempcons.studio.app.library import Choice
+from tempcons.studio.app.pictures import Edits
+from tempcons.studio.app.preview import combine
+from tempcons.studio.app.session import Session
 from tempcons.video.span import Span
 
 # Matches settings that could run code: a target, an interpolation that could spell one, a flag, or a setting of Hydra

@@ -9,9 +9,9 @@ from threading import Event
 import cv2
 import numpy as np
 
-from tempcons.app.preview import encode_jpeg
-from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError
+from tempcons.studio.app.preview import encode_jpeg
+from tempcons.studio.app.workspace import Workspace
 from tempcons.video.clip import ClipConfig, open_clip
 from tempcons.video.read import open_video
 from tempcons.video.tracks import video_track

@@ -6,16 +6,16 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.app.notes import forward_warnings
 from tempcons.base.arrays import resized_square
-from tempcons.compositing.filter import Filter, stack
-from tempcons.compositing.filter_file import MAX_LAYERS
 from tempcons.compositing.layers.accessory import Glasses
-from tempcons.compositing.layers.lipstick import Lipstick
 from tempcons.compositing.layers.surface import Surface
 from tempcons.compositing.renderer import Renderer
 from tempcons.errors import ConfigError
 from tempcons.faces.head import Head, TrackedHead
+from tempcons.studio.app.notes import forward_warnings
+from tempcons.studio.effects.layers.lipstick import Lipstick
+from tempcons.studio.filters.file import MAX_LAYERS
+from tempcons.studio.filters.filter import Filter, stack
 from tempcons.video.buffer import FrameBuffer, RgbBuffer
 
 JPEG_QUALITY = 90

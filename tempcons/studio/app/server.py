@@ -7,27 +7,27 @@ from pathlib import Path
 
 from aiohttp import web
 
-from tempcons.app import generator_process, tracking
-from tempcons.app.access import Access, Handler
-from tempcons.app.camera import CameraRoutes
-from tempcons.app.clip_routes import ClipRoutes
-from tempcons.app.finished import REPORTS_ROUTE, RESULTS_ROUTE, Results
-from tempcons.app.messages import describe_error
-from tempcons.app.options import Options
-from tempcons.app.playback import PlayableCopies, poster
-from tempcons.app.sliders import baked_edits, sliders
-from tempcons.app.tiles import OWN, edit_names, tiles_for_text
-from tempcons.app.transfers import SOURCE, jpeg_response, receive
-from tempcons.app.workspace import Workspace
-from tempcons.compositing.filter_file import load_filter
-from tempcons.editing.sentences.parser import parse_text
 from tempcons.errors import ConfigError, TempconsError
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.arrays import holds_style
 from tempcons.networks.weights.fetch import fetch_packaged
+from tempcons.studio.app import generator_process, tracking
+from tempcons.studio.app.access import Access, Handler
+from tempcons.studio.app.camera import CameraRoutes
+from tempcons.studio.app.clip_routes import ClipRoutes
+from tempcons.studio.app.finished import REPORTS_ROUTE, RESULTS_ROUTE, Results
+from tempcons.studio.app.messages import describe_error
+from tempcons.studio.app.options import Options
+from tempcons.studio.app.playback import PlayableCopies, poster
+from tempcons.studio.app.sliders import baked_edits, sliders
+from tempcons.studio.app.tiles import OWN, edit_names, tiles_for_text
+from tempcons.studio.app.transfers import SOURCE, jpeg_response, receive
+from tempcons.studio.app.workspace import Workspace
+from tempcons.studio.filters.file import load_filter
+from tempcons.studio.sentences.parser import parse_text
 
 PAGE = Path(__file__).parent / "page"
-REPORT = Path(__file__).parents[1] / "run" / "report" / "page_assets"  # has the script that keeps videos in step
+REPORT = Path(__file__).parents[2] / "run" / "report" / "page_assets"  # has the script that keeps videos in step
 
 
 class Server:

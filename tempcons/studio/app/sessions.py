@@ -4,8 +4,8 @@ import asyncio
 
 from aiohttp import WSCloseCode, web
 
-from tempcons.app.session import Session
-from tempcons.app.workspace import Workspace
+from tempcons.studio.app.session import Session
+from tempcons.studio.app.workspace import Workspace
 
 MAX_SESSIONS = 4  # beyond this number, the oldest sessions without a tab are closed, such as those of scripts
 GRACE_S = 60.0  # a session stays open this long without a tab, so that a reloaded tab can continue

@@ -4,10 +4,10 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from tempcons.app.sliders import sliders, title_and_range
-from tempcons.compositing.effect_settings.table import DYES
-from tempcons.editing.sentences.parser import Request, parse_text
-from tempcons.tools.filters.catalogue import ALIASES
+from tempcons.studio.app.sliders import sliders, title_and_range
+from tempcons.studio.effects.table import DYES
+from tempcons.studio.filters.catalogue import ALIASES
+from tempcons.studio.sentences.parser import Request, parse_text
 
 OWN = "Your own"  # the section of texts, paint and loaded filters
 MIN_STRENGTH, MAX_STRENGTH = 0.1, 1.5

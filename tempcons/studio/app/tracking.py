@@ -13,14 +13,13 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.app.preview import decode_jpeg, encode_jpeg
 from tempcons.base.runtime.new_files import write_atomically
 from tempcons.faces.head import Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
-from tempcons.faces.masks.choice import choose_parser
-from tempcons.faces.masks.trained_parser import trained_parser
+from tempcons.faces.masks.choice import TrainedParser, choose_parser
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import Tracker
+from tempcons.studio.app.preview import decode_jpeg, encode_jpeg
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip
 from tempcons.video.clip_frames import Clip
@@ -138,7 +137,7 @@ class PersonTracker:
 
 def prepare() -> None:
     """Load the head parser, so that the first file needn't wait for it."""
-    trained_parser()
+    TrainedParser()
 
 
 def track_frames(

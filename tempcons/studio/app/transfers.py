@@ -6,11 +6,11 @@ from urllib.parse import quote
 
 from aiohttp import web
 
-from tempcons.app.preview import Weighted, combine
-from tempcons.app.workspace import Workspace
-from tempcons.compositing.filter_file import SUFFIX, save_filter
 from tempcons.errors import DiskFullError
-from tempcons.tools.file_names import STEM_BYTES, truncate_name
+from tempcons.studio.app.preview import Weighted, combine
+from tempcons.studio.app.workspace import Workspace
+from tempcons.studio.filters.file import SUFFIX, save_filter
+from tempcons.studio.filters.folders import STEM_BYTES, truncate_name
 
 SUFFIX_BYTES = 16
 SOURCE = web.RequestKey("source", Path)  # the file that a request is about, for error messages

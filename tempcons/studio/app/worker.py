@@ -1,4 +1,4 @@
-"""The process of a job: ``python -m tempcons.app.worker TASK LOG LOCK NICENESS ARGUMENT...``.
+"""The process of a job: ``python -m tempcons.studio.app.worker TASK LOG LOCK NICENESS ARGUMENT...``.
 
 It reports to the server through files next to its log: its progress events, its warnings, and the error that ended it.
 """
@@ -14,12 +14,12 @@ from pathlib import Path
 from filelock import FileLock
 
 from tempcons.api import compose
-from tempcons.app.notes import forward_warnings
 from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.events import subscribe
 from tempcons.base.runtime.new_files import write_json
 from tempcons.base.settings.cli import report_errors
 from tempcons.errors import TempconsError
+from tempcons.studio.app.notes import forward_warnings
 
 EVENTS_SUFFIX, NOTES_SUFFIX, ERROR_SUFFIX = ".events", ".notes", ".error"
 IDLE = 19  # the niceness of a job that may use only idle cores
@@ -28,7 +28,7 @@ IDLE = 19  # the niceness of a job that may use only idle cores
 def invert(*settings: str) -> None:
     """Invert a clip into the cache."""
     with uncollected_imports():
-        from tempcons.app.editor import open_editor
+        from tempcons.studio.app.editor import open_editor
 
     open_editor(compose(*settings))
 
@@ -44,9 +44,9 @@ def run(folder: str, *settings: str) -> None:
 
 def apply(folder: str, source: str, *settings: str) -> None:
     """Apply the filter that the server has put into a folder to a video or a photo, and write the result there."""
-    from tempcons.app.handover import load_handover
-    from tempcons.tools.filters.apply import apply_filter
-    from tempcons.tools.filters.settings import parse_settings
+    from tempcons.studio.app.handover import load_handover
+    from tempcons.studio.filters.apply import apply_filter
+    from tempcons.studio.filters.settings import parse_settings
     from tempcons.video.output import Targets
 
     apply_filter(load_handover(Path(folder)), Path(source), Targets(Path(folder)), parse_settings(settings))

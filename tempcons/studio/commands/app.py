@@ -1,10 +1,10 @@
 """``tempcons app``: serve the page on this machine until Ctrl-C."""
 
-import argparse
 import asyncio
 import signal
 import tempfile
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 try:
@@ -12,11 +12,11 @@ try:
 except ImportError as error:
     raise SystemExit('error: the page needs aiohttp; run: pip install "tempcons[app]"') from error
 
-from tempcons.app.peers import lists_all_owners
-from tempcons.app.server import Server
 from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.base.runtime.streams import opencv_in_one_thread
-from tempcons.errors import TempconsError
+from tempcons.commands import new_parser
+from tempcons.studio.app.peers import lists_all_owners
+from tempcons.studio.app.server import Server
 
 HOST = "127.0.0.1"
 
@@ -58,16 +58,10 @@ def _stop_on_hangup() -> None:
 
 def main(arguments: Sequence[str]) -> None:
     """Parse the arguments, and serve the page."""
-    parser = argparse.ArgumentParser(
-        prog="tempcons app", description="Edit a face in a video, a photo or the camera, in the browser."
-    )
+    parser = new_parser("app", "Edit a face in a video, a photo or the camera, in the browser.")
     parser.add_argument("settings", nargs="*", help="settings for all of the page's runs, such as trainer=24gb")
     parser.add_argument("--port", type=int, default=7860, help="default 7860; 0 takes a free port")
     parsed = parser.parse_args(arguments)
     keep_freed_memory()
-    try:
+    with suppress(web.GracefulExit, KeyboardInterrupt):
         asyncio.run(serve(parsed.settings, parsed.port))
-    except TempconsError as error:
-        raise SystemExit(f"error: {error}") from None
-    except (web.GracefulExit, KeyboardInterrupt):
-        pass

@@ -11,12 +11,12 @@ from pathlib import Path
 from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.base.settings.argument import key_value_pairs
 from tempcons.commands import log_to_terminal, new_parser
-from tempcons.compositing.filter import stack
 from tempcons.errors import ConfigError
 from tempcons.networks.weights.fetch import fetch_packaged
-from tempcons.tools.filters.batch import Applied, apply_to_all
-from tempcons.tools.filters.catalogue import ALIASES, filter_names, find_filter, is_filter_name
-from tempcons.tools.filters.settings import SETTINGS, parse_settings
+from tempcons.studio.filters.batch import Applied, apply_to_all
+from tempcons.studio.filters.catalogue import ALIASES, filter_names, find_filter, is_filter_name
+from tempcons.studio.filters.filter import stack
+from tempcons.studio.filters.settings import SETTINGS, parse_settings
 from tempcons.video.clip import DEMO, ClipConfig, find_source
 
 DESCRIPTION = """Apply filters to videos, photos and folders of them. It takes about as long as three transcodes.

@@ -4,10 +4,10 @@ import shlex
 from collections.abc import Sequence
 
 from tempcons.commands import log_to_terminal, new_parser
-from tempcons.commands.apply import clip_path, parse_arguments
 from tempcons.errors import ConfigError
-from tempcons.tools.keyframes.canvas import write_frames
-from tempcons.tools.keyframes.settings import EXPECTED, FRAME_SETTINGS, parse_paint_settings
+from tempcons.studio.commands.apply import clip_path, parse_arguments
+from tempcons.studio.keyframes.canvas import write_frames
+from tempcons.studio.keyframes.settings import EXPECTED, FRAME_SETTINGS, parse_paint_settings
 
 DESCRIPTION = """Write a good frame to paint on: frontal, sharp, unoccluded, with open eyes.
 

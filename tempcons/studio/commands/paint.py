@@ -7,11 +7,11 @@ from pathlib import Path
 
 from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.commands import log_to_terminal, new_parser
-from tempcons.commands.apply import clip_path, parse_arguments
 from tempcons.errors import ConfigError
-from tempcons.tools.keyframes.canvas import frame_id_in
-from tempcons.tools.keyframes.run import paint
-from tempcons.tools.keyframes.settings import EXPECTED, PAINT_COMMAND_SETTINGS, parse_paint_settings
+from tempcons.studio.commands.apply import clip_path, parse_arguments
+from tempcons.studio.keyframes.canvas import frame_id_in
+from tempcons.studio.keyframes.run import paint
+from tempcons.studio.keyframes.settings import EXPECTED, PAINT_COMMAND_SETTINGS, parse_paint_settings
 
 DESCRIPTION = """Propagate the edit of one frame to the whole video: make-up, a tattoo, a hat, a haircut, a shirt,
 or the style of the whole frame.

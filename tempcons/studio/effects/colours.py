@@ -7,8 +7,8 @@ from contextlib import suppress
 import numpy as np
 from PIL import ImageColor
 
-from tempcons.compositing.effect_settings.table import Dye, effect_table
 from tempcons.errors import ConfigError
+from tempcons.studio.effects.table import Dye, effect_table
 
 # Words that may precede a shade. Each mixes in this fraction of white (if positive) or black (if negative).
 MODIFIERS = {"light": 0.22, "pale": 0.4, "dark": -0.35, "deep": -0.25, "medium": 0.0, "bright": 0.0}

@@ -1,14 +1,25 @@
 """Retouches: effects that need no generator, each with a strength and a colour."""
 
-from dataclasses import dataclass, replace
-from typing import Any
+from __future__ import annotations
 
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from tempcons.base.cache import hash_file, make_key
+from tempcons.base.cache.code_hash import hash_code
 from tempcons.base.settings.typed import build_dataclass
-from tempcons.compositing.effect_settings.colours import parse_colour
-from tempcons.compositing.effect_settings.table import BUNDLED, DYES, LAYERS_OF, WEIGHT, Effect, effect_table
 from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.studio.effects.colours import parse_colour
+from tempcons.studio.effects.table import BUNDLED, DYES, LAYERS_OF, WEIGHT, Effect, effect_table
 
-FILTER_FILES = BUNDLED.parents[1] / "filters"
+if TYPE_CHECKING:  # settings are checked before the layers are imported, which is slow
+    from tempcons.compositing.clip_layers import SceneLayers
+    from tempcons.compositing.layer import Layer
+    from tempcons.faces.geometry import Geometry
+
+MAX_STRENGTH = 3.0  # of a retouch or a filter; a stronger expression would fold the mesh
+FILTER_FILES = BUNDLED.parents[2] / "filters" / "ready_made"
 
 
 @dataclass(frozen=True)
@@ -31,6 +42,35 @@ class Retouch:
         """The effect's entry in the table of effects, with this retouch's colour."""
         effect = effect_table().effects[self.kind]
         return effect if self.colour is None else replace(effect, colour=self.colour)
+
+    @property
+    def commercial_use(self) -> bool:
+        """Whether it works without the head parser, whose licence is restricted."""
+        return self.effect.layer in ("lipstick", "smooth")
+
+    def layer(self) -> Layer:
+        """Return the layer, before it is fitted to a person. Raises ConfigError for an invalid effect."""
+        from tempcons.studio.effects.layers.kinds import layer_of
+
+        return layer_of(self.kind, self.effect).scaled(self.strength)
+
+    def for_person(self, geometry: Geometry) -> SceneLayers:
+        """Build the layer of a person in a run."""
+        from tempcons.compositing.clip_layers import SceneLayers
+        from tempcons.studio.effects.layers.wrinkles import WrinkleRemoval
+
+        layer = self.layer()
+
+        def of_scene(number: int) -> tuple[Layer, bool]:
+            if not isinstance(layer, WrinkleRemoval):
+                return layer, False
+            return replace(layer, may_have_beard=geometry.wears(geometry.aligned.scenes[number][0], "beard")), False
+
+        effect = self.effect
+        masks = [hash_file(Path(pigment.mask)) for pigment in effect.pigments if pigment.mask]
+        colour = effect.dye and parse_colour(effect.colour, effect.dye).tolist()
+        depends = {"retouch": (asdict(effect), self.strength, masks, colour), "geometry": geometry}
+        return SceneLayers(make_key("retouch", depends | {"code": hash_code(__name__)}), geometry.aligned, of_scene)
 
 
 def retouches_named(text: str) -> tuple[Retouch, ...]:

@@ -1,4 +1,4 @@
-"""The table of effects and shades: assets/effects/effects.yaml, and the user's own file on top of it.
+"""The table of effects and shades: bundled/effects.yaml, and the user's own file on top of it.
 
 Places and lengths are in head coordinates (:mod:`tempcons.faces.pose`), on the image's right half of the face.
 """
@@ -14,10 +14,10 @@ from typing import Any, Literal, NamedTuple
 import yaml
 
 from tempcons.base.settings.typed import build_dataclass
-from tempcons.compositing.effect_settings.file import read_values
 from tempcons.errors import ConfigError, check_number
+from tempcons.studio.effects.file import read_values
 
-BUNDLED = Path(__file__).parents[2] / "assets" / "effects" / "effects.yaml"
+BUNDLED = Path(__file__).parent / "bundled" / "effects.yaml"
 OWN_FILE_VARIABLE = "TEMPCONS_EFFECTS"
 
 Dye = Literal["hair", "lipstick", "eyes"]
@@ -190,7 +190,7 @@ class Effect:
 class Combination:
     """Several effects under one name."""
 
-    parts: list[dict[str, Any]]  # the fields of :class:`~tempcons.compositing.effect_settings.retouch.Retouch`
+    parts: list[dict[str, Any]]  # the fields of :class:`~tempcons.studio.effects.retouch.Retouch`
     phrases: list[str] = field(default_factory=list)
 
 

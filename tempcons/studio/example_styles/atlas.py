@@ -14,12 +14,12 @@ import numpy as np
 from tempcons.base.arrays import blur, masked_blur, resized_square
 from tempcons.compositing.image_ops import disc, fill_holes, grown, ramp
 from tempcons.compositing.style_layer.frame_filter import CROP_PX, luma
-from tempcons.editing.styles.example_hair import FEATURE_PX, hair_on_face
-from tempcons.editing.styles.head_warp import HeadWarp, with_rings
 from tempcons.editing.styles.portrait import GRID, AlignedPortrait
 from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
+from tempcons.studio.example_styles.example_hair import FEATURE_PX, hair_on_face
+from tempcons.studio.example_styles.head_warp import HeadWarp, with_rings
 
 # The scale of the frontal view, and the position of the head's origin in it, in px.
 EYE_DISTANCE_PX = 118.0

@@ -7,14 +7,14 @@ import numpy as np
 from tempcons.base.arrays import blur
 from tempcons.compositing.image_ops import grown
 from tempcons.compositing.style_layer.frame_filter import CROP_PX, luma
-from tempcons.editing.styles.example_faces import shaded
-from tempcons.editing.styles.example_hair import FEATURE_PX, hair_on_face
 from tempcons.editing.styles.portrait import ALIGNED_LANDMARKS, GRID, AlignedPortrait
 from tempcons.faces import mesh
 from tempcons.faces.mesh_detection import find_mesh
 from tempcons.faces.mesh_tracking import MIRROR_ERROR
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
+from tempcons.studio.example_styles.example_faces import shaded
+from tempcons.studio.example_styles.example_hair import FEATURE_PX, hair_on_face
 from tempcons.video.buffer import RgbBuffer
 
 # In these two pairs, an example below the first value is left out, and one below the second is used with a warning.

@@ -11,13 +11,13 @@ import numpy as np
 from tempcons.base.cache import Cache, hash_file
 from tempcons.base.runtime.progress import track
 from tempcons.compositing.style_layer.frame_filter import CROP_PX
-from tempcons.editing.styles.example_faces import ExampleFace, find_faces
-from tempcons.editing.styles.example_fit import HUMAN, KEYFRAME, Fault, find_fault
 from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.errors import InputError
 from tempcons.faces.crop import centre_and_axis, corners, crop_face, source_to_crop
 from tempcons.faces.mesh_tracking import map_mesh
 from tempcons.faces.template import FIVE_POINTS
+from tempcons.studio.example_styles.example_faces import ExampleFace, find_faces
+from tempcons.studio.example_styles.example_fit import HUMAN, KEYFRAME, Fault, find_fault
 from tempcons.video.image_file import read_image
 from tempcons.video.images import image_paths
 

@@ -18,11 +18,8 @@ from tempcons.base.runtime.progress import track
 from tempcons.base.settings.frame_filter import FrameFilter
 from tempcons.compositing.image_ops import ramp
 from tempcons.compositing.style_layer.frame_filter import apply_filter
-from tempcons.editing.styles.atlas import mean_atlas, sharp_atlas, to_log
 from tempcons.editing.styles.detail import FULL_SIZE, DetailTraining
-from tempcons.editing.styles.examples import align_examples
 from tempcons.editing.styles.file import StyleFile, read_style, save_style
-from tempcons.editing.styles.filter_fit import fit_frame_filter
 from tempcons.editing.styles.generated import (
     MIN_PEOPLE,
     GeneratedPeople,
@@ -34,13 +31,16 @@ from tempcons.editing.styles.generated import (
 )
 from tempcons.editing.styles.inverted import InvertedClip, InvertedPeople, render_inverted
 from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
-from tempcons.editing.styles.target_preview import save_sheet, save_target_preview
 from tempcons.editing.styles.training import StyleTraining
-from tempcons.editing.styles.transfer import transfer_style
 from tempcons.faces.head import MASK_PX
 from tempcons.networks.context import Context
 from tempcons.networks.mobile_stylegan import HEAD_SIZE
 from tempcons.networks.training.fit import fit
+from tempcons.studio.example_styles.atlas import mean_atlas, sharp_atlas, to_log
+from tempcons.studio.example_styles.examples import align_examples
+from tempcons.studio.example_styles.filter_fit import fit_frame_filter
+from tempcons.studio.example_styles.target_preview import save_sheet, save_target_preview
+from tempcons.studio.example_styles.transfer import transfer_style
 
 STYLE_FILE, PREVIEW_FILE = "style.safetensors", "style_preview.jpg"
 DETAIL_FRACTION = 0.75  # steps for the layers above 128 px, as a fraction of the main training's steps

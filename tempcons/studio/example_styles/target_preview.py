@@ -6,9 +6,9 @@ from pathlib import Path
 import cv2
 from PIL import Image, ImageDraw
 
-from tempcons.editing.styles.examples import Examples
 from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.faces import mesh
+from tempcons.studio.example_styles.examples import Examples
 
 log = logging.getLogger(__name__)
 

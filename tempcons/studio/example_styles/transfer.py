@@ -13,12 +13,12 @@ import numpy as np
 from tempcons.base.arrays import blur, masked_blur, pixel_grid
 from tempcons.compositing.image_ops import disc, fill_holes, ramp
 from tempcons.compositing.style_layer.frame_filter import LUMA, luma
-from tempcons.editing.styles.atlas import ORIGIN, Atlas, from_log, skin_tone, to_log
-from tempcons.editing.styles.head_warp import HeadWarp, with_rings
 from tempcons.editing.styles.portrait import GRID, AlignedPortrait
 from tempcons.faces import mesh
-from tempcons.faces.raster import fill_polygon, silhouette
+from tempcons.faces.raster import fill_contours, fill_polygon, silhouette
 from tempcons.faces.template import load_template
+from tempcons.studio.example_styles.atlas import ORIGIN, Atlas, from_log, skin_tone, to_log
+from tempcons.studio.example_styles.head_warp import HeadWarp, with_rings
 
 EYES = mesh.LEFT_EYE, mesh.RIGHT_EYE
 NATURAL_DEVIATIONS = 2.5  # a skin colour within this many standard deviations of the photos' mean counts as natural
@@ -47,8 +47,8 @@ def transfer_style(person: AlignedPortrait, style: Atlas, photo: Atlas, is_blink
     source = reshape(to_log(person.image))
     masks = person.masks
     mean_photo = HeadWarp(photo.points, after)(photo.texture)
-    eyes = _openings(after, EYES)
-    mouth = _openings(after, [mesh.INNER_LIPS])
+    eyes = fill_contours(after, EYES, GRID)
+    mouth = fill_contours(after, [mesh.INNER_LIPS], GRID)
     _follow_gaze(from_style, source, after)
     texture = from_style(style.texture)
     tone = skin_tone(source, after)
@@ -127,11 +127,7 @@ def _follow_gaze(warp: HeadWarp, source: np.ndarray, points: np.ndarray) -> None
         if inside.any():
             shifts.append(x[inside & (brightness <= np.median(brightness[inside]))].mean() - x[inside].mean())
     if shifts:
-        warp.positions[..., 0] -= np.mean(shifts) * ramp(blur(_openings(points, EYES), 4.0), (0.1, 0.7))
-
-
-def _openings(points: np.ndarray, contours: tuple | list) -> np.ndarray:
-    return np.max([fill_polygon(points[contour], GRID) for contour in contours], axis=0)
+        warp.positions[..., 0] -= np.mean(shifts) * ramp(blur(fill_contours(points, EYES, GRID), 4.0), (0.1, 0.7))
 
 
 def _blend(below: np.ndarray, above: np.ndarray, opacity: np.ndarray) -> np.ndarray:

@@ -10,14 +10,14 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.base.runtime.streams import in_parallel, opencv_in_one_thread, prefetch
-from tempcons.compositing.filter import Filter
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.errors import NoFaceError, id_ranges
 from tempcons.faces.head import TrackedHead
 from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.tracking.tracker import Tracker
-from tempcons.tools.filters.people_renderer import PeopleRenderer
-from tempcons.tools.filters.settings import ApplySettings
+from tempcons.studio.filters.filter import Filter
+from tempcons.studio.filters.people_renderer import PeopleRenderer
+from tempcons.studio.filters.settings import ApplySettings
 from tempcons.video.buffer import Frame, full_window
 from tempcons.video.clip import open_clip
 from tempcons.video.output import Targets, write_edited

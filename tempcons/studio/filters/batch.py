@@ -11,13 +11,12 @@ from pathlib import Path
 from filelock import FileLock
 
 from tempcons.base.cache import write_json
-from tempcons.compositing.filter import Filter
-from tempcons.compositing.stack import encode_layer
 from tempcons.errors import InputError, TempconsError, WeightsError
-from tempcons.tools.file_names import numbered_names, source_stem, truncate_name
-from tempcons.tools.filters.apply import apply_filter
-from tempcons.tools.filters.folders import list_sources
-from tempcons.tools.filters.settings import ApplySettings
+from tempcons.studio.filters.apply import apply_filter
+from tempcons.studio.filters.filter import Filter
+from tempcons.studio.filters.folders import list_sources, numbered_names, source_stem, truncate_name
+from tempcons.studio.filters.settings import ApplySettings
+from tempcons.studio.filters.stored_layers import encode_layer
 from tempcons.video.images import image_paths
 from tempcons.video.output import Targets
 from tempcons.video.read import check_source

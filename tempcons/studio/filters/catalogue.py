@@ -11,23 +11,21 @@ from dataclasses import replace
 from pathlib import Path
 
 from tempcons.base.settings.catalogue import Catalogue
-from tempcons.compositing.effect_settings.colours import parse_colour
-from tempcons.compositing.effect_settings.retouch import retouches_named
-from tempcons.compositing.effect_settings.table import DYES, effect_table
-from tempcons.compositing.effects import is_openly_licensed, mesh_layer_for
-from tempcons.compositing.filter import Filter, stack
-from tempcons.compositing.filter_file import SUFFIX, load_filter
-from tempcons.compositing.layers.facial_hair import FacialHair
-from tempcons.compositing.stack import in_stack_order
-from tempcons.editing.sentences.parser import MISSPELLING_CUTOFF, Request, parse_text
+from tempcons.compositing.layer import in_stack_order
 from tempcons.errors import ConfigError, near_names
 from tempcons.faces.masks import parsing
 from tempcons.networks.weights.arrays import asset_licence
-from tempcons.tools.filters.settings import MAX_STRENGTH
+from tempcons.studio.effects.colours import parse_colour
+from tempcons.studio.effects.layers.facial_hair import FacialHair
+from tempcons.studio.effects.retouch import MAX_STRENGTH, retouches_named
+from tempcons.studio.effects.table import DYES, effect_table
+from tempcons.studio.filters.file import SUFFIX, load_filter
+from tempcons.studio.filters.filter import Filter, stack
+from tempcons.studio.sentences.parser import MISSPELLING_CUTOFF, Request, parse_text
 
 log = logging.getLogger(__name__)
 
-FOLDER = Path(__file__).parents[2] / "assets" / "filters"
+FOLDER = Path(__file__).with_name("ready_made")
 # The description of each ready-made filter. All except the last three are files in FOLDER.
 READY_MADE = {
     "beard": "a full beard like the person's hair, or in any colour: beard:grey",
@@ -137,9 +135,9 @@ def _load_ready_made(name: str, colour: str | None) -> Filter:
         raise ConfigError("filter", f"{name} can't take {colour!r} after a colon", hint)
     if not (retouches := retouches_named(title)):
         return load_filter(FOLDER / f"{name}{SUFFIX}")
-    is_open = is_openly_licensed(retouches)
+    is_open = all(retouch.commercial_use for retouch in retouches)
     licences = OPEN_LICENCES | ({} if is_open else {parsing.WEIGHTS: asset_licence(parsing.WEIGHTS)})
-    return Filter(title, in_stack_order(map(mesh_layer_for, retouches)), licences, is_open)
+    return Filter(title, in_stack_order(retouch.layer() for retouch in retouches), licences, is_open)
 
 
 def _needs_run_error(text: str, edit: Request) -> ConfigError:

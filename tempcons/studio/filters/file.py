@@ -8,7 +8,7 @@ The header entry ``tempcons-filter`` holds JSON with these keys:
 - ``commercial_use``: whether all of these allow commercial use. ``tempcons apply`` then doesn't use the head parser.
 - ``layers``: the kind of each layer, starting with the bottom layer. The arrays of layer i are named ``i.NAME``.
 
-These are the arrays of the four main kinds of layer. :mod:`tempcons.compositing.stack` lists the other kinds.
+These are the arrays of the four main kinds of layer. :mod:`.stored_layers` lists the other kinds.
 
 ``surface``
     - ``darken``: the factor by which the source is darkened, as a 512 px PNG in the template's UV layout.
@@ -30,9 +30,10 @@ These are the arrays of the four main kinds of layer. :mod:`tempcons.compositing
 """
 
 import json
+import logging
 import re
 import shlex
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -40,10 +41,11 @@ import numpy as np
 from safetensors import SafetensorError, safe_open
 from safetensors.numpy import save
 
-from tempcons.compositing.filter import Filter
-from tempcons.compositing.stack import decode_layer, encode_layer
+from tempcons.compositing.layer import Layer
 from tempcons.errors import InputError
 from tempcons.networks.weights.arrays import holds_style
+from tempcons.studio.filters.filter import Filter
+from tempcons.studio.filters.stored_layers import decode_layer, encode_layer
 from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, is_photo
 from tempcons.video.write import atomic_file
 
@@ -52,6 +54,7 @@ FORMAT, VERSION = "tempcons-filter", 1
 MAX_BYTES = 16_000_000  # maximum size of a filter file
 MAX_LAYERS = 8
 MAX_TEXT = 400  # maximum number of characters in the name and in each licence
+log = logging.getLogger(__name__)
 
 
 def save_filter(path: str | Path, filter_: Filter) -> Path:
@@ -149,3 +152,22 @@ def _decode_filter(description: Mapping[str, Any], arrays: Mapping[str, np.ndarr
 def _printable(text: str) -> str:
     """Replace control characters in a file's text, which a terminal could interpret, and truncate it."""
     return re.sub(r"[\x00-\x1f\x7f-\x9f\ud800-\udfff]", " ", text)[:MAX_TEXT]
+
+
+def save_run_filter(
+    folder: Path, name: str, baked: tuple[Layer, ...] | None, weights: Iterable[Mapping[str, Any]]
+) -> dict[str, Path]:
+    """Write a run's layers as a filter, with the licences of its ``weights``, and return ``{"filter": path}``.
+
+    If they can't be a filter, log why and return nothing. ``baked`` is None if the edit needs the generator's pixels.
+    """
+    if baked is None:
+        log.info("filter: %s can't be saved as a filter, as it needs the generator's pixels for each video", name)
+        return {}
+    if len(baked) > MAX_LAYERS:
+        log.info("filter: %s can't be saved as a filter, as it has more than %d layers", name, MAX_LAYERS)
+        return {}
+    licences = {record["name"]: record["licence"] for record in weights}
+    path = save_filter(folder / f"filter{SUFFIX}", Filter(name, baked, licences, commercial_use=False))
+    log.info("filter: %s; tempcons apply puts it on other videos", path)
+    return {"filter": path}

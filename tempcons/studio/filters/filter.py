@@ -3,9 +3,8 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from tempcons.compositing.layer import Layer
+from tempcons.compositing.layer import Layer, in_stack_order
 from tempcons.compositing.layers.accessory import Glasses
-from tempcons.compositing.stack import in_stack_order
 from tempcons.errors import ConfigError
 
 

@@ -1,9 +1,9 @@
-"""Find the videos and photos in a folder that a filter is applied to."""
+"""The files of a folder that get a filter, and the names of the results."""
 
 import logging
 import os
 from collections.abc import Iterator
-from itertools import islice
+from itertools import count, islice
 from pathlib import Path
 
 from tempcons.errors import InputError
@@ -14,6 +14,7 @@ from tempcons.video.limits import MAX_FOLDER_FILES
 from tempcons.video.read import open_video
 
 log = logging.getLogger(__name__)
+STEM_BYTES = 150  # a result's name keeps this much of its source's name; file systems allow 255 bytes
 
 
 def list_sources(folder: Path, results: Path) -> list[Path]:
@@ -66,3 +67,18 @@ def _is_result(path: Path) -> bool:
             return any(COMMENT in str(image.info.get(tag)) for tag in ("comment", "Comment"))
     except InputError:  # the error is reported later, when the file is edited
         return False
+
+
+def truncate_name(text: str, length: int) -> str:
+    """Truncate a file name to at most ``length`` bytes."""
+    return os.fsencode(text)[:length].decode(errors="ignore")
+
+
+def source_stem(source: Path) -> str:
+    """Return the prefix for the names of the results of a file, or of a folder of frames."""
+    return truncate_name(source.resolve().name if source.is_dir() else source.stem, STEM_BYTES)
+
+
+def numbered_names(name: str) -> Iterator[str]:
+    """Yield NAME, NAME_2, NAME_3 and so on."""
+    return (name if number == 1 else f"{name}_{number}" for number in count(1))

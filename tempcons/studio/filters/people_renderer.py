@@ -2,9 +2,9 @@
 
 from collections.abc import Mapping, Sequence
 
-from tempcons.compositing.filter import Filter
 from tempcons.compositing.renderer import Renderer
 from tempcons.faces.head import TrackedHead
+from tempcons.studio.filters.filter import Filter
 from tempcons.video.buffer import FrameBuffer
 
 

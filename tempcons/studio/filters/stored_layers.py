@@ -1,31 +1,20 @@
-"""The table of the kinds of layers, and their order in a stack."""
-
-from collections.abc import Iterable
+"""The kinds of layers that a filter file can hold."""
 
 from tempcons.compositing.layer import Arrays, Layer
-from tempcons.compositing.layers import (
-    accessory,
-    ageing,
-    eye_colour,
-    eyelids,
-    facial_hair,
-    hair_colour,
-    lipstick,
-    paint,
-    smooth_skin,
-    surface,
-    tan,
-    wrinkles,
-)
-from tempcons.compositing.layers.portrait.layer import Portrait
-from tempcons.compositing.layers.portrait.restyled_frames import RestyledFrames
+from tempcons.compositing.layers import accessory, surface
+from tempcons.studio.effects.layers import eye_colour, eyelids, facial_hair, hair_colour, lipstick, smooth_skin, tan
+from tempcons.studio.effects.layers.ageing import Ageing
+from tempcons.studio.effects.layers.wrinkles import WrinkleRemoval
+from tempcons.studio.filters import paint
+from tempcons.studio.filters.portrait.layer import Portrait
+from tempcons.studio.filters.portrait.restyled_frames import RestyledFrames
 
 # The classes of layers, by their names in filter files.
 KINDS: dict[str, type[Layer]] = {
     "surface": surface.Surface,
     "relief": surface.Relief,
     "facial_hair": facial_hair.FacialHair,
-    "ageing": ageing.Ageing,
+    "ageing": Ageing,
     "paint": paint.Paint,
     "portrait": Portrait,
     "restyled": RestyledFrames,
@@ -34,15 +23,10 @@ KINDS: dict[str, type[Layer]] = {
     "eye_colour": eye_colour.EyeColour,
     "hair_colour": hair_colour.HairColour,
     "smooth_skin": smooth_skin.SmoothSkin,
-    "wrinkle_removal": wrinkles.WrinkleRemoval,
+    "wrinkle_removal": WrinkleRemoval,
     "tan": tan.Tan,
     "closed_eyes": eyelids.ClosedEyes,
 }
-
-
-def in_stack_order(layers: Iterable[Layer]) -> tuple[Layer, ...]:
-    """Sort layers from the bottom to the top; layers of equal order keep their sequence."""
-    return tuple(sorted(layers, key=lambda layer: layer.order))
 
 
 def encode_layer(layer: Layer) -> tuple[str, Arrays]:

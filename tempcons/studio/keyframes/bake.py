@@ -8,7 +8,6 @@ import numpy as np
 from tempcons.base.arrays import blur, sample
 from tempcons.compositing.image_ops import disc, ramp
 from tempcons.compositing.layers.displacement import Displacement
-from tempcons.compositing.layers.paint import Paint, estimate_white
 from tempcons.compositing.layers.surface import (
     DARK,
     LIGHT_BLUR,
@@ -18,7 +17,8 @@ from tempcons.compositing.layers.surface import (
 )
 from tempcons.faces.raster import rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
-from tempcons.tools.keyframes.keyframe import Keyframe
+from tempcons.studio.filters.paint import Paint, estimate_white
+from tempcons.studio.keyframes.keyframe import Keyframe
 
 MAX_BRIGHTEN = 32.0  # paint may add at most this multiple of the skin's intensity
 # Paint fades in over this range of a triangle's area, relative to its frontal area. At grazing angles, a pixel would be

@@ -10,13 +10,13 @@ import numpy as np
 from PIL import Image
 
 from tempcons.base.runtime.progress import track
-from tempcons.compositing.layers.portrait.coverage import MIN_POOR_FRAMES
 from tempcons.errors import NoFaceError
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
-from tempcons.tools.file_names import numbered_names
-from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.settings import FOLDER, PaintSettings
+from tempcons.studio.filters.folders import numbered_names
+from tempcons.studio.filters.portrait.coverage import MIN_POOR_FRAMES
+from tempcons.studio.keyframes.footage import Footage
+from tempcons.studio.keyframes.settings import FOLDER, PaintSettings
 from tempcons.video.clip_frames import Clip
 from tempcons.video.images import source_profile
 from tempcons.video.write import atomic_file

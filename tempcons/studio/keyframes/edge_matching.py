@@ -12,8 +12,8 @@ import numpy as np
 
 from tempcons.base.arrays import blur
 from tempcons.compositing.image_ops import gray
-from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.matching import Match
+from tempcons.studio.keyframes.footage import Footage
+from tempcons.studio.keyframes.matching import Match
 from tempcons.tools.registration import homogeneous, resize_matrix
 
 WORKING_PX = 256  # longer side at which edges are compared

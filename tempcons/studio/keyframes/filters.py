@@ -7,30 +7,30 @@ from itertools import combinations
 from pathlib import Path
 from typing import NamedTuple
 
-from tempcons.compositing.filter import Filter
 from tempcons.compositing.layer import Layer
-from tempcons.compositing.layers.portrait.coverage import Coverage
-from tempcons.compositing.layers.portrait.layer import Portrait
-from tempcons.compositing.layers.portrait.restyled import Restyled
-from tempcons.compositing.layers.portrait.restyled_frames import RestyledFrames
-from tempcons.compositing.layers.portrait.sprite import Sprite
-from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.errors import InputError, first_few
 from tempcons.faces.masks.choice import tracking_weights
 from tempcons.faces.tracking.appearance import SAME_PERSON, similarity_in_any_light
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import Tracker
 from tempcons.networks.weights.registry import entry
-from tempcons.tools.keyframes.bake import bake_paint
-from tempcons.tools.keyframes.edge_matching import find_restyled_frame
-from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.frame_lookup import match_pictures, not_a_frame
-from tempcons.tools.keyframes.keyframe import Keyframe
-from tempcons.tools.keyframes.matched_picture import MatchedPicture, with_heads
-from tempcons.tools.keyframes.matching import MAX_PARTIAL_MISMATCH
-from tempcons.tools.keyframes.picture import Picture
-from tempcons.tools.keyframes.settings import PaintSettings
-from tempcons.tools.keyframes.sprites import bake_sprites
+from tempcons.studio.filters.filter import Filter
+from tempcons.studio.filters.portrait.coverage import Coverage
+from tempcons.studio.filters.portrait.layer import Portrait
+from tempcons.studio.filters.portrait.restyled import Restyled
+from tempcons.studio.filters.portrait.restyled_frames import RestyledFrames
+from tempcons.studio.filters.portrait.sprite import Sprite
+from tempcons.studio.filters.stored_layers import decode_layer, encode_layer
+from tempcons.studio.keyframes.bake import bake_paint
+from tempcons.studio.keyframes.edge_matching import find_restyled_frame
+from tempcons.studio.keyframes.footage import Footage
+from tempcons.studio.keyframes.frame_lookup import match_pictures, not_a_frame
+from tempcons.studio.keyframes.keyframe import Keyframe
+from tempcons.studio.keyframes.matched_picture import MatchedPicture, with_heads
+from tempcons.studio.keyframes.matching import MAX_PARTIAL_MISMATCH
+from tempcons.studio.keyframes.picture import Picture
+from tempcons.studio.keyframes.settings import PaintSettings
+from tempcons.studio.keyframes.sprites import bake_sprites
 from tempcons.video.images import source_profile
 
 log = logging.getLogger(__name__)

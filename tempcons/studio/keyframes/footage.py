@@ -16,8 +16,8 @@ from tempcons.faces.masks.choice import tracking_weights
 from tempcons.faces.masks.open_parser import OpenParser
 from tempcons.faces.tracking.tracker import Tracker
 from tempcons.networks.weights.fetch import fetch_packaged
-from tempcons.tools.file_names import source_stem
-from tempcons.tools.filters.settings import ApplySettings
+from tempcons.studio.filters.folders import source_stem
+from tempcons.studio.filters.settings import ApplySettings
 from tempcons.video.buffer import FrameBuffer, RgbBuffer, full_window
 from tempcons.video.clip import ROUNDED_S, open_clip
 from tempcons.video.clip_frames import Clip

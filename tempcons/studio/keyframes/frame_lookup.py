@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from tempcons.errors import InputError
-from tempcons.tools.keyframes.canvas import best_frames, frame_id_in
-from tempcons.tools.keyframes.edge_matching import find_restyled_frame
-from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.matching import ASPECT_TOLERANCE, Match, find_frames
-from tempcons.tools.keyframes.picture import Picture
+from tempcons.studio.keyframes.canvas import best_frames, frame_id_in
+from tempcons.studio.keyframes.edge_matching import find_restyled_frame
+from tempcons.studio.keyframes.footage import Footage
+from tempcons.studio.keyframes.matching import ASPECT_TOLERANCE, Match, find_frames
+from tempcons.studio.keyframes.picture import Picture
 from tempcons.tools.registration import aspect_difference, resize_matrix
 from tempcons.video.images import list_images
 

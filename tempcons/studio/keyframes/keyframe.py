@@ -8,18 +8,18 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.image_ops import channel_max, connected_to, grown
-from tempcons.compositing.layers.paint import Paint
 from tempcons.compositing.layers.surface import project_chart
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import append_rings
-from tempcons.tools.keyframes.extraction import PaintFilm, extract, fit_colours, recolour
-from tempcons.tools.keyframes.likeness import Likeness, measure_likeness
-from tempcons.tools.keyframes.picture import Picture, grid_matrix
-from tempcons.tools.keyframes.redrawing import undo_redrawing
-from tempcons.tools.keyframes.separation import GAP, MIN_WIDTH, STRONG, Separation
+from tempcons.studio.filters.paint import Paint
+from tempcons.studio.keyframes.extraction import PaintFilm, extract, fit_colours, recolour
+from tempcons.studio.keyframes.likeness import Likeness, measure_likeness
+from tempcons.studio.keyframes.picture import Picture, grid_matrix
+from tempcons.studio.keyframes.redrawing import undo_redrawing
+from tempcons.studio.keyframes.separation import GAP, MIN_WIDTH, STRONG, Separation
 from tempcons.tools.registration import align, homogeneous
 from tempcons.video.buffer import RgbBuffer
 

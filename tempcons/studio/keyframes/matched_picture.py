@@ -9,20 +9,20 @@ from itertools import islice
 import numpy as np
 
 from tempcons.base.runtime.progress import track
-from tempcons.compositing.layers.portrait.restyled import Restyled
-from tempcons.compositing.layers.portrait.restyled_frames import resized_frame, view_of, working_size
 from tempcons.compositing.viewport import Viewport
 from tempcons.errors import InputError, first_few
 from tempcons.faces.head import Head
 from tempcons.faces.tracking.selection import AMBIGUOUS_SIZE
 from tempcons.faces.tracking.tracker import Tracker
-from tempcons.tools.keyframes.extraction import PaintFilm
-from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.keyframe import OVERVIEW_PX, Keyframe
-from tempcons.tools.keyframes.matching import Match
-from tempcons.tools.keyframes.picture import Picture
-from tempcons.tools.keyframes.restyled_keyframe import bake_restyled
-from tempcons.tools.keyframes.restyling import Change
+from tempcons.studio.filters.portrait.restyled import Restyled
+from tempcons.studio.filters.portrait.restyled_frames import resized_frame, view_of, working_size
+from tempcons.studio.keyframes.extraction import PaintFilm
+from tempcons.studio.keyframes.footage import Footage
+from tempcons.studio.keyframes.keyframe import OVERVIEW_PX, Keyframe
+from tempcons.studio.keyframes.matching import Match
+from tempcons.studio.keyframes.picture import Picture
+from tempcons.studio.keyframes.restyled_keyframe import bake_restyled
+from tempcons.studio.keyframes.restyling import Change
 from tempcons.tools.registration import homogeneous, resize_matrix
 from tempcons.video.buffer import RgbBuffer
 

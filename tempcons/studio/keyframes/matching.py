@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.placement import find_placement
+from tempcons.studio.keyframes.footage import Footage
+from tempcons.studio.keyframes.placement import find_placement
 from tempcons.tools.registration import FINE_PX, PictureTemplate, aspect_difference, band_pass, resize_matrix
 
 COARSE_PX = 384  # longer side at which all frames are compared

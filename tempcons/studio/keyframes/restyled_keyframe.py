@@ -9,17 +9,17 @@ import numpy as np
 from tempcons.base.arrays import blur
 from tempcons.compositing.image_ops import channel_max, distance_to, fill_holes, gray, grown, ramp
 from tempcons.compositing.keyframe_flow import spread
-from tempcons.compositing.layers.portrait.analogy import Analogy, View
-from tempcons.compositing.layers.portrait.drawn_face import DrawnFace
-from tempcons.compositing.layers.portrait.plate import Plate
-from tempcons.compositing.layers.portrait.restyled import Cel, Figure, Restyled
-from tempcons.compositing.layers.portrait.sprite import Sprite
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.raster import fill_polygon, silhouette
-from tempcons.tools.keyframes.redrawing import mesh_motion
-from tempcons.tools.keyframes.restyled_matte import matte_people, segment_both
-from tempcons.tools.keyframes.separation import EDGE
+from tempcons.studio.filters.portrait.analogy import Analogy, View
+from tempcons.studio.filters.portrait.drawn_face import DrawnFace
+from tempcons.studio.filters.portrait.plate import Plate
+from tempcons.studio.filters.portrait.restyled import Cel, Figure, Restyled
+from tempcons.studio.filters.portrait.sprite import Sprite
+from tempcons.studio.keyframes.redrawing import mesh_motion
+from tempcons.studio.keyframes.restyled_matte import matte_people, segment_both
+from tempcons.studio.keyframes.separation import EDGE
 
 # Detail is what a blur of DETAIL_PX removes. It is compared within a Gaussian window of WINDOW_PX.
 DETAIL_PX, WINDOW_PX = 3.0, 3.0

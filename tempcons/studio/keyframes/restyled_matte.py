@@ -12,7 +12,7 @@ from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import silhouette
-from tempcons.tools.keyframes.separation import EDGE, STRONG
+from tempcons.studio.keyframes.separation import EDGE, STRONG
 
 # If the masks of picture and frame have a lower intersection over union, the segmenter has failed on the style.
 SAME_OUTLINE = 0.7

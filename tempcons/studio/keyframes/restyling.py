@@ -12,7 +12,7 @@ from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import silhouette
-from tempcons.tools.keyframes.likeness import kept_detail, measure_likeness
+from tempcons.studio.keyframes.likeness import kept_detail, measure_likeness
 
 RECOLOURED = 17.0  # a larger change of intensity counts as an edit; image models tint a picture by less
 CHANGED_FRACTION = 0.2  # a restyled picture has changed more than this fraction of the area outside the faces

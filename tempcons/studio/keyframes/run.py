@@ -9,15 +9,15 @@ from pathlib import Path
 from filelock import FileLock
 
 from tempcons.base.runtime.streams import opencv_in_one_thread
-from tempcons.compositing.filter_file import SUFFIX, save_filter
 from tempcons.errors import ConfigError, InputError, first_few
-from tempcons.tools.file_names import numbered_names
-from tempcons.tools.filters.apply import apply_filter
-from tempcons.tools.filters.people_renderer import PeopleRenderer
-from tempcons.tools.keyframes.canvas import write_frame
-from tempcons.tools.keyframes.filters import NAME, Baked, bake_pictures
-from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.settings import FOLDER, PaintSettings
+from tempcons.studio.filters.apply import apply_filter
+from tempcons.studio.filters.file import SUFFIX, save_filter
+from tempcons.studio.filters.folders import numbered_names
+from tempcons.studio.filters.people_renderer import PeopleRenderer
+from tempcons.studio.keyframes.canvas import write_frame
+from tempcons.studio.keyframes.filters import NAME, Baked, bake_pictures
+from tempcons.studio.keyframes.footage import Footage
+from tempcons.studio.keyframes.settings import FOLDER, PaintSettings
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.images import image_paths
 from tempcons.video.output import Targets

@@ -18,7 +18,7 @@ from tempcons.compositing.image_ops import channel_max, connected_to, distance_t
 from tempcons.faces import mesh
 from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import fill_polygon, silhouette
-from tempcons.tools.keyframes.redrawing import is_redrawn
+from tempcons.studio.keyframes.redrawing import is_redrawn
 
 # An edit starts where the change of intensity exceeds STRONG, and extends as far as it exceeds WEAK.
 # Lower: compression artefacts count as edits. Higher: faint make-up is lost.

@@ -4,17 +4,29 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
 from tempcons.base.settings.argument import key_value_pairs
-from tempcons.errors import ConfigError, near_names
-from tempcons.tools.filters.settings import SETTINGS, SHORT_NAMES, ApplySettings, parse_frame, parse_settings
+from tempcons.errors import ConfigError
+from tempcons.studio.filters.settings import SETTINGS, SHORT_NAMES, ApplySettings, settings_from
+from tempcons.tools.settings import Table, parse_flag, parse_frame, parse_groups
 
 FOLDER = "painted"  # the subfolder of ``output.root`` that gets the results
-PAINT_SETTINGS = {
-    "frame": "frame ids or times, such as 12,4.5s",
-    "poses": "true also writes frames with the head turned to either side",
-    "restyled": "true uses the whole picture, false only the edits of the person; auto chooses",
-}
 RESTYLED = {"auto": None, "true": True, "false": False}
-EXPECTED = PAINT_SETTINGS | {name: expected for name, (_, expected) in SETTINGS.items()}
+
+
+def _parse_frames(text: str) -> tuple[int | str, ...]:
+    if not all(items := [item.strip() for item in text.strip("[]").split(",")]):
+        raise ValueError
+    return tuple(map(parse_frame, items))
+
+
+PAINT_SETTINGS: Table = {
+    "frame": (_parse_frames, "frame ids or times, such as 12,4.5s"),
+    "poses": (parse_flag, "true or false; true also writes frames with the head turned to either side"),
+    "restyled": (
+        lambda text: RESTYLED[text.lower()],
+        "true for the whole picture, false for the person alone, or auto",
+    ),
+}
+EXPECTED = {name: expected for name, (_, expected) in (PAINT_SETTINGS | SETTINGS).items()}
 FRAME_SETTINGS = [name for name in EXPECTED if not name.startswith(("edit.", "render.", "restyled"))]
 PAINT_COMMAND_SETTINGS = [name for name in EXPECTED if name != "poses"]
 
@@ -35,23 +47,12 @@ def parse_paint_settings(arguments: Iterable[str], known: Collection[str]) -> Pa
     Raises:
         ConfigError: an unknown name or a wrong value.
     """
-    values = {}
-    apply_arguments = []
-    for name, text in key_value_pairs(arguments):
-        if SHORT_NAMES.get(name, name) not in known:
-            raise ConfigError("config", f"this command has no setting {name!r}", near_names(name, known))
-        if name in PAINT_SETTINGS:
-            values[name] = text
-        else:
-            apply_arguments.append(f"{name}={text}")
-    items = [item.strip() for item in values["frame"].strip("[]").split(",")] if "frame" in values else []
-    if not all(items):
-        raise ConfigError("config", f"frame = {values['frame']}", f"give {PAINT_SETTINGS['frame']}")
-    if (poses := values.get("poses", "false").lower()) not in ("true", "false"):
-        raise ConfigError("config", f"poses = {values['poses']}", "use true or false")
-    if (restyled := values.get("restyled", "auto").lower()) not in RESTYLED:
-        raise ConfigError("config", f"restyled = {values['restyled']}", "use auto, true or false")
-    if items and poses == "true":
+    pairs = key_value_pairs(arguments)
+    table = {name: entry for name, entry in (PAINT_SETTINGS | SETTINGS).items() if name in known}
+    groups = parse_groups(
+        pairs, table, "this command", {short: name for short, name in SHORT_NAMES.items() if name in known}
+    )
+    own = groups[""]
+    if own.get("frame") and own.get("poses"):
         raise ConfigError("config", "frame and poses both choose frames", "give one of them")
-    frames = tuple(map(parse_frame, items))
-    return PaintSettings(parse_settings(apply_arguments), frames, poses == "true", RESTYLED[restyled])
+    return PaintSettings(settings_from(groups), own.get("frame", ()), own.get("poses", False), own.get("restyled"))

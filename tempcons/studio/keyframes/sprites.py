@@ -15,16 +15,16 @@ import numpy as np
 
 from tempcons.base.arrays import blur, pixel_grid
 from tempcons.compositing.image_ops import channel_max, distance_to, fill_holes, gray, ramp
-from tempcons.compositing.layers.paint import estimate_white
-from tempcons.compositing.layers.portrait.placement import GRID_EYES_PX
-from tempcons.compositing.layers.portrait.plate import MISMATCH_RAMP, Plate
-from tempcons.compositing.layers.portrait.sprite import SHARP_POINTS, Scene, Sprite, upright
 from tempcons.compositing.viewport import Viewport, estimate_softness
 from tempcons.faces import mesh
 from tempcons.faces.masks.person import segment_person
 from tempcons.faces.template import load_template
-from tempcons.tools.keyframes.keyframe import Keyframe
-from tempcons.tools.keyframes.separation import (
+from tempcons.studio.filters.paint import estimate_white
+from tempcons.studio.filters.portrait.placement import GRID_EYES_PX
+from tempcons.studio.filters.portrait.plate import MISMATCH_RAMP, Plate
+from tempcons.studio.filters.portrait.sprite import SHARP_POINTS, Scene, Sprite, upright
+from tempcons.studio.keyframes.keyframe import Keyframe
+from tempcons.studio.keyframes.separation import (
     CERTAIN,
     COMPARISON_BLUR_PX,
     EDGE,

@@ -1,19 +1,39 @@
-"""Validation of a text prompt's length and characters, before any parser or network reads it."""
+"""The editor of ``edit=words``. It can be imported without PyTorch."""
+
+from __future__ import annotations
 
 import unicodedata
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
+from tempcons.editing.editor_settings import TextEditor
+from tempcons.editing.editors.codes import CodeEditor
 from tempcons.errors import ConfigError
+from tempcons.studio.prompts import TEXT_MODEL_WEIGHTS
 
-MAX_LENGTH = 1000  # the most characters that a text may have; text encoders read about 50 words
-MAX_LIST_LENGTH = 20_000  # the most characters in a setting with several texts: a sweep, a stack, or people
+if TYPE_CHECKING:
+    from tempcons.editing.editors.codes import Change
+    from tempcons.networks.family import Family
+
 MAX_LISTED = 8  # an error lists at most this many unknown characters
 
 
-def check_length(setting: str, text: str, limit: int = MAX_LENGTH) -> None:
-    """Raise ConfigError if a text has more than ``limit`` characters."""
-    if len(text) > limit:
-        finding = f"the text of {setting} has {len(text):,} characters, the limit is {limit:,}"
-        raise ConfigError("config", finding, "describe the change in a few words, such as red lipstick")
+@dataclass(frozen=True, kw_only=True)
+class Prompt(TextEditor, CodeEditor):
+    """The change between two prompts, in closed form (:mod:`tempcons.studio.prompts.text_model`)."""
+
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        check_characters(self.source)
+        check_characters(self.target)
+
+    def downloads(self) -> list[str]:
+        return list(TEXT_MODEL_WEIGHTS)
+
+    def change(self, family: Family, is_reversed: bool) -> Change:
+        from tempcons.studio.prompts.text_model import load_change
+
+        return load_change(self.source, self.target, is_reversed)
 
 
 def check_characters(text: str) -> None:

@@ -12,7 +12,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from tempcons.networks.siglip import EPS, attend
+from tempcons.studio.prompts.siglip import EPS, attend
 
 SIZE, PATCH, WIDTH, BLOCKS = 224, 16, 768, 12
 

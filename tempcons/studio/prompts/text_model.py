@@ -12,11 +12,11 @@ from functools import cache
 import torch
 from torch import Tensor
 
-from tempcons.editing.editor_settings import TEXT_MODEL_WEIGHTS
 from tempcons.networks.family import Records
-from tempcons.networks.siglip import text_features, tokenize
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.assets import load_asset
+from tempcons.studio.prompts import TEXT_MODEL_WEIGHTS
+from tempcons.studio.prompts.siglip import text_features, tokenize
 
 PROMPT_TEMPLATES = ("{}", "a photo of {}", "a portrait of {}")
 TARGET_SCORE = 3.5  # a face's score for the prompt after the edit, in standard deviations among faces

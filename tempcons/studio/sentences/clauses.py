@@ -8,9 +8,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from tempcons.editing.sentences import vocabulary as known
-from tempcons.editing.sentences.tokens import tokenize
-from tempcons.editing.sentences.vocabulary import NOUNS, content, words
+from tempcons.studio.sentences import vocabulary as known
+from tempcons.studio.sentences.tokens import tokenize
+from tempcons.studio.sentences.vocabulary import NOUNS, content, words
 
 # "replace" marks what gives way to something else, and "describe" how the person looks now.
 Intent = Literal["add", "remove", "keep", "replace", "describe"]

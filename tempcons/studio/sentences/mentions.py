@@ -3,10 +3,10 @@
 import re
 from dataclasses import dataclass, field
 
-from tempcons.compositing.effect_settings.colours import MODIFIERS, find_colour
-from tempcons.compositing.effect_settings.table import Dye, effect_table
-from tempcons.editing.sentences import vocabulary as known
-from tempcons.editing.sentences.vocabulary import DYED, VocabularyEntry, content
+from tempcons.studio.effects.colours import MODIFIERS, find_colour
+from tempcons.studio.effects.table import Dye, effect_table
+from tempcons.studio.sentences import vocabulary as known
+from tempcons.studio.sentences.vocabulary import DYED, VocabularyEntry, content
 
 LONGEST_PHRASE = 5  # the number of words in the longest phrase that is matched
 HAIR_COLOURS = ("blond", "brunette", "ginger")  # these colours mean the hair even without a noun

@@ -4,20 +4,18 @@ import math
 import re
 import shlex
 from collections.abc import Collection, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from difflib import get_close_matches
 
-from tempcons.compositing.effect_settings.retouch import Retouch, retouches_named
-from tempcons.editing.sentences import vocabulary as known
-from tempcons.editing.sentences.clauses import Clause, split_clauses
-from tempcons.editing.sentences.limits import check_length
-from tempcons.editing.sentences.mentions import Mention, find_mentions
-from tempcons.editing.sentences.paths import is_path
-from tempcons.editing.sentences.remainder import split_remainder
-from tempcons.editing.sentences.tokens import tokenize
-from tempcons.editing.sentences.vocabulary import VocabularyEntry, content
+from tempcons.base.settings.edit_texts import EditRequest, check_length, is_path, split_strength
 from tempcons.errors import ConfigError
+from tempcons.studio.effects.retouch import Retouch, retouches_named
+from tempcons.studio.sentences import vocabulary as known
+from tempcons.studio.sentences.clauses import Clause, split_clauses
+from tempcons.studio.sentences.mentions import Mention, find_mentions
+from tempcons.studio.sentences.remainder import split_remainder
+from tempcons.studio.sentences.tokens import tokenize
+from tempcons.studio.sentences.vocabulary import VocabularyEntry, content
 
 MISSPELLING_CUTOFF = 0.8  # similarity above which a single word counts as a misspelt name
 WEAKER, STRONGER = 0.5, 1.5
@@ -25,12 +23,9 @@ WORN = ("glasses", "beard")  # the groups of things that can be taken off
 
 
 @dataclass(frozen=True)
-class Request:
-    """One edit that a text asks for."""
+class Request(EditRequest):
+    """One edit that a sentence asks for."""
 
-    edit: str  # the name of an edit, or the target of ``edit=words``
-    is_prompt: bool = False
-    strength: float = 1.0
     filter: str = ""  # the ready-made filter or the effect that shows it, if there is one
     text: str = field(default="", compare=False)  # a phrase that asks for only this edit
 
@@ -91,14 +86,6 @@ def parse_text(text: str, names: Collection[str] = ()) -> Reading:
         raise ConfigError("edit", f"{text!r} asks for no change", "name what to change; everything else stays")
     scaled = [_with_strength(request, request.strength * strength) for request in reading.requests]
     return replace(reading, text=text, requests=scaled)
-
-
-def split_strength(text: str) -> tuple[str, float]:
-    """Split ``TEXT:STRENGTH``. With several colons, each number belongs to its own clause, and the text stays whole."""
-    words, _, strength = text.partition(":")
-    with suppress(ValueError):
-        return words, float(strength or 1)
-    return text, 1.0
 
 
 def retouches_for_prompt(text: str) -> tuple[Retouch, ...]:

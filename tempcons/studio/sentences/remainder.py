@@ -3,10 +3,10 @@
 import re
 from collections.abc import Sequence
 
-from tempcons.editing.sentences import vocabulary as known
-from tempcons.editing.sentences.clauses import HAIRSTYLES, Clause
-from tempcons.editing.sentences.mentions import Mention
-from tempcons.editing.sentences.vocabulary import NOISE, PARTS, VocabularyEntry, content
+from tempcons.studio.sentences import vocabulary as known
+from tempcons.studio.sentences.clauses import HAIRSTYLES, Clause
+from tempcons.studio.sentences.mentions import Mention
+from tempcons.studio.sentences.vocabulary import NOISE, PARTS, VocabularyEntry, content
 
 FEATURES = known.words("feature")
 LIKENESS = re.compile(r"(looks? like|into) (?!(he|she|i|it|they)\b)")

@@ -14,8 +14,8 @@ A measurement can't replace the words, because every prompt changes all of the g
 import re
 from dataclasses import dataclass, replace
 
-from tempcons.compositing.effect_settings.surface import SurfaceConfig, SurfaceRegion
-from tempcons.editing.sentences.vocabulary import EMPTY
+from tempcons.compositing.settings import SurfaceConfig, SurfaceRegion
+from tempcons.studio.sentences.vocabulary import EMPTY
 
 
 def _words(pattern: str) -> re.Pattern[str]:

@@ -4,9 +4,9 @@ import re
 from difflib import get_close_matches
 from itertools import chain
 
-from tempcons.compositing.effect_settings.table import effect_table
-from tempcons.editing.sentences import vocabulary as known
-from tempcons.editing.sentences.vocabulary import TABLE
+from tempcons.studio.effects.table import effect_table
+from tempcons.studio.sentences import vocabulary as known
+from tempcons.studio.sentences.vocabulary import TABLE
 
 VALID = frozenset(re.findall("[a-z]+", str(TABLE)))  # words that are never corrected
 YEARS_PER_STRENGTH = 30

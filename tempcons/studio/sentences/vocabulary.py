@@ -1,4 +1,4 @@
-"""The words that the parser knows: assets/vocabulary.yaml, and the phrases and shades of the table of effects."""
+"""The words that the parser knows: vocabulary.yaml, and the phrases and shades of the table of effects."""
 
 from collections.abc import Iterable, Sequence
 from pathlib import Path
@@ -6,10 +6,10 @@ from typing import NamedTuple
 
 import yaml
 
-from tempcons.compositing.effect_settings.colours import find_colour
-from tempcons.compositing.effect_settings.table import DYES, Dye, effect_table
+from tempcons.studio.effects.colours import find_colour
+from tempcons.studio.effects.table import DYES, Dye, effect_table
 
-FILE = Path(__file__).parents[2] / "assets" / "vocabulary.yaml"
+FILE = Path(__file__).with_name("vocabulary.yaml")
 TABLE = yaml.load(FILE.read_bytes(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
 
 

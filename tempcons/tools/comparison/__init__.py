@@ -1,1 +1,1 @@
-"""``tempcons compare``: measures the edits that any tools made of one video. It may import the other tools."""
+"""``tempcons compare``: measures the edits that any tools made of one video."""

@@ -24,8 +24,8 @@ from tempcons.run.report.charts import build_chart
 from tempcons.run.report.full_frames import MAX_COMPARED_FRAMES, PER_FRAME, compare_full_frames
 from tempcons.run.report.page import Video, templates
 from tempcons.run.report.report import FULL_COLUMNS, provenance
-from tempcons.tools.comparison.framing import describe_margins, find_margins, uncrop, uncropped_size
 from tempcons.tools.comparison.matching import describe_match, match_frames
+from tempcons.tools.placement import describe_margins, find_margins, uncrop, uncropped_size
 from tempcons.tools.registration import resampled_frames
 from tempcons.video.clip import FEWEST, ClipConfig, read_clip
 from tempcons.video.clip_frames import Clip

@@ -19,8 +19,8 @@ from tempcons.tools.deflicker.data_maps import (
     find_value_range,
     shows_original,
 )
-from tempcons.tools.deflicker.placement import find_placement
 from tempcons.tools.deflicker.plan import log_repairs, make_plan, rgb_frames
+from tempcons.tools.placement import find_placement
 
 CHANNELS = (1, 3, 4)
 OVERSHOOT = 0.2  # values may exceed a range such as [0, 1] by this fraction of it, as the output of networks does

@@ -11,7 +11,7 @@ import numpy as np
 from tempcons.base.arrays import Size
 from tempcons.base.frames import Frames
 from tempcons.errors import InputError
-from tempcons.tools.deflicker.placement import OriginalPlacement, find_placement, has_same_shape
+from tempcons.tools.placement import OriginalPlacement, find_placement, has_same_shape
 from tempcons.tools.registration import resampled_frames
 from tempcons.tools.temporal_alignment import Alignment, match, match_equally_long, times_at
 from tempcons.video.clip import MAX_SKIP, ClipConfig, count_frames, find_source, open_clip

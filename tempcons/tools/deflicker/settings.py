@@ -1,4 +1,4 @@
-"""The arguments of ``tempcons steady``: its videos, and settings that are named as those of ``apply``."""
+"""The arguments of ``tempcons steady``: its videos, and settings that are named as those of a run."""
 
 import os
 import re
@@ -7,23 +7,22 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from tempcons.base.settings.argument import key_value_pairs
-from tempcons.errors import ConfigError, near_names
-from tempcons.tools.filters.settings import SETTINGS, parse_settings
-from tempcons.video.clip import ClipConfig
-from tempcons.video.output import RenderConfig
+from tempcons.errors import ConfigError
+from tempcons.tools.settings import VIDEO_SETTINGS, Table, VideoOptions, parse_groups
 
 DEFAULT_CACHE = ".cache/tempcons"  # as in conf/config.yaml
-NAMES = ["strength", "output.cache", *(name for name in SETTINGS if name.startswith(("clip.", "render.", "output.")))]
+SETTINGS: Table = {
+    "strength": (float, "a number above 0, up to 1"),
+    "output.cache": (str, "a folder"),
+    **VIDEO_SETTINGS,
+}
 
 
-@dataclass(frozen=True)
-class SteadySettings:
+@dataclass(frozen=True, kw_only=True)
+class SteadySettings(VideoOptions):
     """How the flicker is removed, and where the results go."""
 
     strength: float  # a value in (0, 1]; a lower strength stays closer to the edit
-    clip: ClipConfig  # selects frames of the edit; its path is not used
-    render: RenderConfig
-    root: Path
     cache: Path
 
 
@@ -38,20 +37,17 @@ def parse_steady_settings(arguments: Iterable[str]) -> SteadySettings:
     Raises:
         ConfigError: an unknown name or a wrong value.
     """
-    values = {}
-    for name, text in key_value_pairs(arguments):
-        if name not in NAMES:
-            raise ConfigError("config", f"steady has no setting {name!r}", near_names(name, NAMES))
-        # Paths may be quoted, as they are for Hydra.
-        is_quoted = len(text) > 1 and text[0] == text[-1] and text[0] in "'\""
-        values[name] = text[1:-1].replace(f"\\{text[0]}", text[0]) if is_quoted else text
-    cache = Path(values.pop("output.cache", DEFAULT_CACHE)).expanduser()
-    text = values.pop("strength", "1")
-    try:
-        strength = float(text)
-    except ValueError:
-        strength = 0.0
+    groups = parse_groups(
+        ((name, _unquoted(text)) for name, text in key_value_pairs(arguments)), SETTINGS, "steady", {}
+    )
+    strength = groups[""].get("strength", 1.0)
     if not 0 < strength <= 1:
-        raise ConfigError("config", f"strength = {text}", "use a number above 0, up to 1")
-    shared = parse_settings(f"{name}={text}" for name, text in values.items())
-    return SteadySettings(strength, shared.clip, shared.render, shared.root, cache)
+        raise ConfigError("config", f"strength = {strength:g}", "use a number above 0, up to 1")
+    cache = Path(groups["output"].get("cache", DEFAULT_CACHE)).expanduser()
+    return SteadySettings(strength=strength, cache=cache).with_groups(groups)
+
+
+def _unquoted(text: str) -> str:
+    """Remove the quotes that a path may have, as it would for Hydra."""
+    is_quoted = len(text) > 1 and text[0] == text[-1] and text[0] in "'\""
+    return text[1:-1].replace(f"\\{text[0]}", text[0]) if is_quoted else text

@@ -21,7 +21,8 @@ MEGABYTES = 30
 
 
 def test_all_together_are_light():
-    assert sum(path.stat().st_size for path in ASSETS.rglob("*")) < MEGABYTES * 1e6
+    folders = ASSETS, ASSETS.parent / "studio/filters/ready_made", ASSETS.parent / "studio/effects/bundled"
+    assert sum(path.stat().st_size for folder in folders for path in folder.iterdir()) < MEGABYTES * 1e6
 
 
 @pytest.mark.parametrize("name", list_assets())

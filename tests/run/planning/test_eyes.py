@@ -5,7 +5,7 @@ import torch
 
 from tempcons.api import compose
 from tempcons.networks.family import load_family
-from tempcons.run.planning.eyes import leaves_eyes_unchanged
+from tempcons.run.planning.plan import leaves_eyes_unchanged
 
 pytestmark = pytest.mark.slow
 

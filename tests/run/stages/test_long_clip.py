@@ -8,7 +8,7 @@ import pytest
 from videos import demo_clip, encode, read_all
 
 import tempcons
-from tempcons.compositing.filter_file import load_filter
+from tempcons.studio.filters.file import load_filter
 from tempcons.video.read import probe, read_pyav
 
 pytestmark = pytest.mark.slow

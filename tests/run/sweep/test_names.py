@@ -64,5 +64,5 @@ def test_a_job_runs_again_if_a_file_changes_that_only_a_stacked_edit_or_an_effec
     keys = set()
     for number, name in enumerate(["d.npy", "mask.png"] * 2):
         Path(name).write_bytes(bytes(number))
-        keys.add(job.code_key(OmegaConf.create(), [tmp_path]))
+        keys.add(job.code_key(OmegaConf.create({"edit": {"stack": ["own", "freckles"]}}), [tmp_path]))
     assert len(keys) == 4

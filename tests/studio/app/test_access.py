@@ -16,8 +16,8 @@ pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from tempcons.app import access, peers
-from tempcons.app.server import Server
+from tempcons.studio.app import access, peers
+from tempcons.studio.app.server import Server
 
 NOBODY = 65534
 on_linux = pytest.mark.skipif(not peers.SOCKET_TABLES[0].exists(), reason="needs Linux's table of sockets")

@@ -9,11 +9,11 @@ import pytest
 import yaml
 from tiny import ROOT
 
-from tempcons.app.export import span_arguments
-from tempcons.app.finished import Results
-from tempcons.app.library import Choice, Library, parse_person
-from tempcons.app.sliders import sliders
-from tempcons.app.tiles import list_tiles, tiles_for_text
+from tempcons.studio.app.export import span_arguments
+from tempcons.studio.app.finished import Results
+from tempcons.studio.app.library import Choice, Library, parse_person
+from tempcons.studio.app.sliders import sliders
+from tempcons.studio.app.tiles import list_tiles, tiles_for_text
 from tempcons.video.span import Span
 
 pytestmark = pytest.mark.slow
@@ -114,5 +114,5 @@ def test_only_results_are_listed_and_deleted(tmp_path):
 
 def test_the_server_does_not_import_pytorch():
     pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
-    code = "import sys, tempcons.commands.app; sys.exit('torch' in sys.modules)"
+    code = "import sys, tempcons.studio.commands.app; sys.exit('torch' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=False).returncode == 0

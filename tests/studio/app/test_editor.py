@@ -9,12 +9,12 @@ from template_face import geometry_of
 from tiny import tiny_codes
 from tiny_family import direction, face_frames, quad_from_landmarks, tiny_family
 
-from tempcons.app.editor import FrameEditor
 from tempcons.base.frames import Frames, to_frames
 from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.parse import parse_stack
 from tempcons.faces.aligned import Aligned
 from tempcons.run.person import Person
+from tempcons.studio.app.editor import FrameEditor
 from tempcons.video.clip_frames import Clip
 from tempcons.video.span import Span
 

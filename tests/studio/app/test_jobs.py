@@ -9,11 +9,11 @@ import psutil
 import pytest
 
 from tempcons import errors
-from tempcons.app import jobs
-from tempcons.app.jobs import WorkerProcess
-from tempcons.app.messages import describe_error
 from tempcons.base.runtime.events import StageFinished, StageStarted
 from tempcons.base.runtime.time_left import INVERSION, load_durations
+from tempcons.studio.app import jobs
+from tempcons.studio.app.jobs import WorkerProcess
+from tempcons.studio.app.messages import describe_error
 
 
 def start(folder: Path, *task: str) -> WorkerProcess:

@@ -10,8 +10,8 @@ pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
 
 from aiohttp.test_utils import TestClient, TestServer
 
-from tempcons.app.server import Server
-from tempcons.compositing.filter_file import load_filter
+from tempcons.studio.app.server import Server
+from tempcons.studio.filters.file import load_filter
 
 pytestmark = pytest.mark.slow
 

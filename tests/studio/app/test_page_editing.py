@@ -9,7 +9,7 @@ import pytest
 from app_page import LOW_WINDOW, RECORD_FRAMES, AppPage, changed
 from videos import demo_clip, encode, moving_square, read_all
 
-from tempcons.compositing.filter_file import load_filter
+from tempcons.studio.filters.file import load_filter
 
 pytestmark = pytest.mark.slow
 

@@ -12,10 +12,10 @@ pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
 from aiohttp.test_utils import TestClient, TestServer
 
 import tempcons
-from tempcons.app.preview import decode_jpeg
-from tempcons.app.server import Server
-from tempcons.app.tracking import PreviewFrames
 from tempcons.faces.tracking.tracker import LAG
+from tempcons.studio.app.preview import decode_jpeg
+from tempcons.studio.app.server import Server
+from tempcons.studio.app.tracking import PreviewFrames
 from tempcons.video.encode import VideoSettings
 from tempcons.video.write import write_video
 
@@ -47,7 +47,7 @@ def test_all_ways_to_apply_a_filter_give_the_same_pixels(tmp_path, monkeypatch):
     filters, text = "freckles+hair:blue+smooth", "smooth skin, freckles and blue hair"
     monkeypatch.setattr(PreviewFrames, "take", lambda self, index: self.clip.frames.take(index))  # without JPEG
     monkeypatch.setattr(
-        "tempcons.app.pictures.encode_jpeg", lambda rgb: cv2.imencode(".png", rgb[..., ::-1])[1].tobytes()
+        "tempcons.studio.app.pictures.encode_jpeg", lambda rgb: cv2.imencode(".png", rgb[..., ::-1])[1].tobytes()
     )
     demo = read_all(demo_clip())[:, :, 160:480]
     short = write_video(tmp_path / "short.mp4", demo[: COMPARED + LAG], VideoSettings(30, lossless=True))

@@ -13,9 +13,9 @@ pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
 
 from aiohttp.test_utils import TestClient, TestServer
 
-from tempcons.app.server import Server
-from tempcons.app.workspace import Workspace
 from tempcons.errors import ConfigError
+from tempcons.studio.app.server import Server
+from tempcons.studio.app.workspace import Workspace
 
 pytestmark = pytest.mark.slow
 
@@ -140,7 +140,7 @@ def test_a_long_video_is_trimmed_and_shown_anywhere(tmp_path, frames):
 
 
 def test_a_file_is_closed_after_its_last_tab_and_its_export(tmp_path, frames, monkeypatch):
-    monkeypatch.setattr("tempcons.app.sessions.GRACE_S", 0)
+    monkeypatch.setattr("tempcons.studio.app.sessions.GRACE_S", 0)
 
     async def conversation(client: TestClient) -> None:
         route = f"/clips/{(await drop(client, encode(tmp_path / 'me.mp4', frames)))['clip']}"

@@ -9,13 +9,13 @@ from flat_face import CHEEK, face, near, painted
 from PIL import Image
 from videos import demo_clip, read_all
 
-from tempcons.compositing.effect_settings.retouch import Retouch
-from tempcons.compositing.stack import decode_layer, encode_layer
-from tempcons.editing.sentences.parser import retouches_for_prompt
 from tempcons.errors import ConfigError
-from tempcons.tools.filters.apply import apply_filter
-from tempcons.tools.filters.catalogue import find_filter
-from tempcons.tools.filters.settings import parse_settings
+from tempcons.studio.effects.retouch import Retouch
+from tempcons.studio.filters.apply import apply_filter
+from tempcons.studio.filters.catalogue import find_filter
+from tempcons.studio.filters.settings import parse_settings
+from tempcons.studio.filters.stored_layers import decode_layer, encode_layer
+from tempcons.studio.sentences.parser import retouches_for_prompt
 from tempcons.video.output import Targets
 
 pytestmark = pytest.mark.slow

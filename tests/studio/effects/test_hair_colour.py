@@ -7,17 +7,17 @@ import cv2
 import numpy as np
 import pytest
 
-from tempcons.compositing.effect_settings.colours import find_colour, parse_colour
 from tempcons.compositing.image_ops import guided_filter
-from tempcons.compositing.layers.hair_colour import HairColour
-from tempcons.compositing.layers.strands import straightness
-from tempcons.compositing.layers.tan import Tan
 from tempcons.compositing.renderer import Renderer
-from tempcons.faces.masks.hair import HairCrop
-from tempcons.faces.masks.trained_parser import trained_parser
+from tempcons.faces.masks.choice import TrainedParser
 from tempcons.faces.raster import silhouette
 from tempcons.faces.tracking.tracker import PersonChoice, Tracker
 from tempcons.networks.weights import registry
+from tempcons.studio.effects.colours import find_colour, parse_colour
+from tempcons.studio.effects.layers.hair_colour import HairColour
+from tempcons.studio.effects.layers.hair_mask import HairCrop
+from tempcons.studio.effects.layers.strands import straightness
+from tempcons.studio.effects.layers.tan import Tan
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
@@ -29,7 +29,7 @@ BLUE = HairColour(parse_colour("blue", "hair"))
 @pytest.fixture(scope="module")
 def tracked():
     frames = read_pyav(probe(registry.require(["demo-clip"])["demo-clip"]), range(4))
-    tracker = Tracker(PersonChoice(), trained_parser, 25)
+    tracker = Tracker(PersonChoice(), TrainedParser, 25)
     return [(frame.pixels, heads[0].head) for frame, heads in tracker(map(RgbBuffer, frames))]
 
 
@@ -71,7 +71,7 @@ def test_hair_that_comes_into_view_later_is_dyed(tracked):
     tops = np.linspace(head.pose.to_image(np.array([0, -0.5, 0]))[1], 0, 14).astype(int)
     tilting = [RgbBuffer(frame[top : top + 240]) for top in tops]
     renderer = Renderer([BLUE])
-    for index, (buffer, heads) in enumerate(Tracker(PersonChoice(), trained_parser, 25)(tilting)):
+    for index, (buffer, heads) in enumerate(Tracker(PersonChoice(), TrainedParser, 25)(tilting)):
         renderer.render(index, buffer, heads)
     expected = change(BLUE.fitted_to(head, RgbBuffer(frame)), frame, head)[:240]
     assert np.abs(tilting[-1].pixels - (frame[:240] + expected)).sum() < 0.35 * np.abs(expected).sum()

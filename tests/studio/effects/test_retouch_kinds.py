@@ -8,19 +8,18 @@ import pytest
 from flat_face import CHEEK, CHIN, DARK_SKIN, LIGHT_SKIN, SIZE, face, near, noisy, painted
 from videos import demo_clip
 
-from tempcons.compositing.effect_settings.retouch import Retouch
-from tempcons.compositing.effect_settings.table import effect_table
-from tempcons.compositing.effects import mesh_layer_for
-from tempcons.compositing.layers.eyelids import ClosedEyes
-from tempcons.compositing.layers.scalp import ScalpBackground
-from tempcons.compositing.layers.wrinkles import WrinkleRemoval
-from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.tracking.tracker import PersonChoice, Tracker
+from tempcons.studio.effects.layers.eyelids import ClosedEyes
+from tempcons.studio.effects.layers.scalp import ScalpBackground
+from tempcons.studio.effects.layers.wrinkles import WrinkleRemoval
+from tempcons.studio.effects.retouch import Retouch
+from tempcons.studio.effects.table import effect_table
+from tempcons.studio.filters.stored_layers import decode_layer, encode_layer
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
@@ -47,7 +46,7 @@ def with_eyes(head, image):
 
 @pytest.mark.parametrize("kind", STORED)
 def test_a_retouch_survives_a_filter_file(kind):
-    layer = mesh_layer_for(Retouch(kind, 0.8))
+    layer = Retouch(kind, 0.8).layer()
     head, image = face()
     decoded = decode_layer(*encode_layer(layer))
     assert type(decoded) is type(layer)
@@ -58,7 +57,7 @@ def test_a_retouch_survives_a_filter_file(kind):
 @pytest.mark.parametrize("kind", STORED)
 def test_half_a_head_is_edited_like_the_whole_and_one_outside_not_at_all(kind, man):
     head, image = man
-    layer = mesh_layer_for(Retouch(kind))
+    layer = Retouch(kind).layer()
     half = replace(head, points=head.points - [300, 0, 0], quad=head.quad - [300, 0])
     outside = replace(head, points=head.points - [2000, 0, 0], quad=head.quad - [2000, 0])
     whole = painted(layer, head, image)[:, 300:]
@@ -109,7 +108,7 @@ def test_closed_eyes_hide_the_whites_behind_lids_of_the_persons_own_tone(skin):
 def test_make_up_shows_in_its_place_and_leaves_chin_and_eyes(kind, point, skin):
     head, image = face(skin)
     image = with_eyes(head, image)
-    change = np.abs(painted(mesh_layer_for(Retouch(kind)), head, image) - image).max(2)
+    change = np.abs(painted(Retouch(kind).layer(), head, image) - image).max(2)
     assert change[near(head, point, 5)].mean() > 0.05 * skin.mean()
     assert change[near(head, CHIN, 10)].max() <= 1
     inside = cv2.erode(fill_polygon(head.points[mesh.LEFT_EYE], SIZE), np.ones((7, 7))) == 1
@@ -122,7 +121,7 @@ def test_eye_colour_dyes_the_iris_where_it_is_and_leaves_pupil_and_sclera(skin):
     image = with_eyes(head, image)
     x, y = np.rint(head.points[mesh.LEFT_EYE, :2].mean(0)).astype(int) + np.array([4, 0])
     cv2.circle(image, (int(x), int(y)), 9, (45, 30, 20), -1)
-    change = painted(mesh_layer_for(Retouch("eyes", colour="blue")), head, image) - image
+    change = painted(Retouch("eyes", colour="blue").layer(), head, image) - image
     assert change[y, x - 6, 2] > 40
     assert change[y, x + 6, 2] > 40
     assert np.abs(change[y, x]).max() < 3

@@ -7,12 +7,12 @@ import pytest
 from flat_face import CHEEK, CHIN, DARK_SKIN, LIGHT_SKIN, LOWER_LIP, SIZE, face, near, noisy, painted
 
 from tempcons.base.arrays import blur
-from tempcons.compositing.layers.lipstick import Lipstick
-from tempcons.compositing.layers.smooth_skin import BROWS, SmoothSkin
-from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.faces.mesh_tracking import head_quad
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.template import load_template
+from tempcons.studio.effects.layers.lipstick import Lipstick
+from tempcons.studio.effects.layers.smooth_skin import BROWS, SmoothSkin
+from tempcons.studio.filters.stored_layers import decode_layer, encode_layer
 
 pytestmark = pytest.mark.slow
 

@@ -17,18 +17,18 @@ from tempcons.base.cache import Cache
 from tempcons.base.settings.frame_filter import PENCIL
 from tempcons.compositing.image_ops import grown
 from tempcons.compositing.style_layer.frame_filter import apply_filter, luma
-from tempcons.editing.styles import learn
-from tempcons.editing.styles.atlas import mean_atlas, segment_skin, sharp_atlas
-from tempcons.editing.styles.example_fit import find_fault
-from tempcons.editing.styles.examples import align_examples
-from tempcons.editing.styles.filter_fit import fit_frame_filter
 from tempcons.editing.styles.generated import NoisyGenerator
 from tempcons.editing.styles.portrait import GRID, AlignedPortrait
-from tempcons.editing.styles.target_preview import TARGETS_FILE, TILE_PX
-from tempcons.editing.styles.transfer import restyle_mesh, transfer_style
 from tempcons.errors import InputError
 from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon, silhouette
+from tempcons.studio.example_styles import learn
+from tempcons.studio.example_styles.atlas import mean_atlas, segment_skin, sharp_atlas
+from tempcons.studio.example_styles.example_fit import find_fault
+from tempcons.studio.example_styles.examples import align_examples
+from tempcons.studio.example_styles.filter_fit import fit_frame_filter
+from tempcons.studio.example_styles.target_preview import TARGETS_FILE, TILE_PX
+from tempcons.studio.example_styles.transfer import restyle_mesh, transfer_style
 
 pytestmark = pytest.mark.slow
 

@@ -17,20 +17,20 @@ from tempcons.base.cache import Cache
 from tempcons.base.settings.frame_filter import PENCIL
 from tempcons.compositing.style_layer.frame_filter import apply_filter
 from tempcons.editing.adaptation import add_difference
-from tempcons.editing.styles.atlas import mean_atlas, sharp_atlas, skin_tone
-from tempcons.editing.styles.examples import align_examples
 from tempcons.editing.styles.file import read_style
-from tempcons.editing.styles.filter_fit import fit_frame_filter
 from tempcons.editing.styles.generated import NoisyGenerator
 from tempcons.editing.styles.portrait import ALIGNED_LANDMARKS, GRID, AlignedPortrait, PortraitFolder
 from tempcons.editing.styles.training import StyleTraining
-from tempcons.editing.styles.transfer import restyle_mesh, transfer_style
 from tempcons.errors import InputError
 from tempcons.faces import mesh
 from tempcons.faces.mesh_detection import find_mesh
 from tempcons.faces.raster import fill_polygon
 from tempcons.networks.training.fit import fit
 from tempcons.networks.weights.assets import load_asset
+from tempcons.studio.example_styles.atlas import mean_atlas, sharp_atlas, skin_tone
+from tempcons.studio.example_styles.examples import align_examples
+from tempcons.studio.example_styles.filter_fit import fit_frame_filter
+from tempcons.studio.example_styles.transfer import restyle_mesh, transfer_style
 from tempcons.video.buffer import RgbBuffer
 
 pytestmark = pytest.mark.slow

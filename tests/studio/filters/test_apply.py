@@ -14,13 +14,13 @@ from PIL import Image
 from videos import demo_clip, encode, read_all
 
 import tempcons
-from tempcons.commands.apply import clip_path
-from tempcons.compositing.filter import Filter
-from tempcons.compositing.filter_file import save_filter
 from tempcons.compositing.layers.displacement import Displacement
 from tempcons.compositing.layers.surface import CHART, Surface
 from tempcons.errors import ConfigError
-from tempcons.tools.filters.settings import ApplySettings, parse_settings
+from tempcons.studio.commands.apply import clip_path
+from tempcons.studio.filters.file import save_filter
+from tempcons.studio.filters.filter import Filter
+from tempcons.studio.filters.settings import ApplySettings, parse_settings
 from tempcons.video.read import probe, read_pyav
 
 pytestmark = pytest.mark.slow
@@ -192,7 +192,7 @@ def test_each_file_of_a_folder_is_edited_or_named_and_results_are_left_out(tmp_p
 
 
 def test_a_folder_above_the_limit_is_refused_before_any_work(tmp_path, frames, half, monkeypatch):
-    monkeypatch.setattr("tempcons.tools.filters.folders.MAX_FOLDER_FILES", 1)
+    monkeypatch.setattr("tempcons.studio.filters.folders.MAX_FOLDER_FILES", 1)
     for name in ("a.jpg", "b.jpg"):
         Image.fromarray(frames[0]).save(tmp_path / name)
     [outcome] = tempcons.apply(half, tmp_path, f"output.root={tmp_path / 'out'}")

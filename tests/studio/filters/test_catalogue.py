@@ -9,18 +9,18 @@ from command_line import ROOT
 from PIL import Image
 from videos import demo_clip
 
-from tempcons.commands.apply import main
-from tempcons.compositing.effect_settings.colours import parse_colour
-from tempcons.compositing.effect_settings.table import effect_table
-from tempcons.compositing.filter import stack
-from tempcons.compositing.layers.effect_surface import effect_surface
 from tempcons.compositing.layers.surface import CHART, chart_points
 from tempcons.errors import ConfigError
 from tempcons.faces import mesh
-from tempcons.faces.masks.trained_parser import trained_parser
+from tempcons.faces.masks.choice import TrainedParser
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.tracking.tracker import PersonChoice, Tracker
-from tempcons.tools.filters.catalogue import FOLDER, READY_MADE, find_filter, is_filter_name
+from tempcons.studio.commands.apply import main
+from tempcons.studio.effects.colours import parse_colour
+from tempcons.studio.effects.layers.effect_surface import effect_surface
+from tempcons.studio.effects.table import effect_table
+from tempcons.studio.filters.catalogue import FOLDER, READY_MADE, find_filter, is_filter_name
+from tempcons.studio.filters.filter import stack
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
@@ -34,7 +34,7 @@ CHIN, JAW, UPPER_LIP, FOREHEAD, LENS = 199, 135, 167, 151, 230  # mesh points
 @pytest.fixture(scope="module")
 def demo():
     [pixels] = read_pyav(probe(demo_clip()), range(1))
-    [(_, [(head, _)])] = Tracker(PersonChoice(), trained_parser, 25)([RgbBuffer(pixels)])
+    [(_, [(head, _)])] = Tracker(PersonChoice(), TrainedParser, 25)([RgbBuffer(pixels)])
     return pixels, head
 
 
@@ -164,7 +164,7 @@ def test_clip_names_are_not_mistaken_for_filters(tmp_path, monkeypatch):
 def test_the_command_stacks_filters_without_torch(tmp_path, demo):
     Image.fromarray(demo[0]).save(tmp_path / "me.png")
     arguments = ["beard", "lipstick:#a01030", "smooth", str(tmp_path / "me.png"), f"output.root={tmp_path}"]
-    code = f"import sys; from tempcons.commands.apply import main; main({arguments}); assert 'torch' not in sys.modules"
+    code = f"import sys, tempcons.commands as c; c.run('apply', {arguments}); assert 'torch' not in sys.modules"
     subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=True)
     [result] = (tmp_path / "applied").glob("me_beard+lipstick_a01030+smooth.*")
     x, y = demo[1].points[CHIN, :2].astype(int)

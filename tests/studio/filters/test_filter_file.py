@@ -10,8 +10,6 @@ import pytest
 from safetensors import safe_open
 from safetensors.numpy import load_file, save_file
 
-from tempcons.compositing.filter import Filter, stack
-from tempcons.compositing.filter_file import FORMAT, MAX_BYTES, load_filter, save_filter
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.compositing.layers.displacement import Displacement
 from tempcons.compositing.layers.glasses_model import LensShape
@@ -19,6 +17,8 @@ from tempcons.compositing.layers.surface import CHART, Surface
 from tempcons.errors import ConfigError, InputError
 from tempcons.faces.template import load_template
 from tempcons.networks.weights.arrays import asset_path
+from tempcons.studio.filters.file import FORMAT, MAX_BYTES, load_filter, save_filter
+from tempcons.studio.filters.filter import Filter, stack
 
 RAMP = np.linspace(0, 1, 3 * CHART**2, dtype=np.float32).reshape(CHART, CHART, 3)
 SURFACE = Surface(-RAMP, 3 * RAMP[::-1], Displacement.none()._replace(gains=np.array([0.2, -0.1, 0])))

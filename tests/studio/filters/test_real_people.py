@@ -10,13 +10,13 @@ import yaml
 from brushes import shared_clip
 
 from experiments.benchmarks import filter_sheet
-from tempcons.compositing.filter_file import load_filter, save_filter
 from tempcons.compositing.renderer import Renderer
 from tempcons.faces import mesh
 from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.tracking.tracker import PersonChoice, Tracker
-from tempcons.tools.filters.catalogue import READY_MADE, find_filter
+from tempcons.studio.filters.catalogue import READY_MADE, find_filter
+from tempcons.studio.filters.file import load_filter, save_filter
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 

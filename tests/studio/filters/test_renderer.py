@@ -7,11 +7,11 @@ from flat_face import face, noisy
 from tiny import ROOT
 from videos import demo_clip
 
-from tempcons.compositing.layers.wrinkles import WrinkleRemoval
 from tempcons.compositing.renderer import Renderer
-from tempcons.compositing.stack import KINDS, decode_layer, encode_layer
 from tempcons.faces.head import TrackedHead
-from tempcons.tools.filters.catalogue import find_filter
+from tempcons.studio.effects.layers.wrinkles import WrinkleRemoval
+from tempcons.studio.filters.catalogue import find_filter
+from tempcons.studio.filters.stored_layers import KINDS, decode_layer, encode_layer
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
@@ -34,7 +34,7 @@ def test_wrinkle_removal_stores_its_beard_flag():
 
 
 def test_the_manuals_layer_blurs_the_face_and_stores_itself(monkeypatch):
-    manual = (ROOT / "docs" / "develop.md").read_text(encoding="utf-8")
+    manual = (ROOT / "docs" / "studio.md").read_text(encoding="utf-8")
     names = {"frames": read_pyav(probe(demo_clip()), [0])}
     exec(re.search(r"## Add a kind of layer.*?```python\n(.*?)```", manual, re.DOTALL)[1], names)
     change = np.abs(names["frame"].pixels.astype(int) - names["frame"].source)

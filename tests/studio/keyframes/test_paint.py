@@ -17,13 +17,13 @@ from PIL import Image
 from videos import demo_clip, encode, read_all
 
 import tempcons
-from tempcons.compositing.filter_file import load_filter
 from tempcons.compositing.layers.surface import Surface
 from tempcons.errors import ConfigError, InputError
 from tempcons.faces.head import Head
 from tempcons.networks.weights import registry
-from tempcons.tools.filters.settings import parse_settings
-from tempcons.tools.keyframes.footage import Footage
+from tempcons.studio.filters.file import load_filter
+from tempcons.studio.filters.settings import parse_settings
+from tempcons.studio.keyframes.footage import Footage
 from tempcons.video.read import probe, read_pyav
 
 pytestmark = pytest.mark.slow

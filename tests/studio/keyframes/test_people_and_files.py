@@ -10,8 +10,8 @@ from PIL import Image
 from videos import demo_clip, encode, read_all
 
 import tempcons
-from tempcons.tools.filters.settings import parse_settings
-from tempcons.tools.keyframes.footage import Footage
+from tempcons.studio.filters.settings import parse_settings
+from tempcons.studio.keyframes.footage import Footage
 from tempcons.video.read import probe, read_pyav
 
 pytestmark = pytest.mark.slow

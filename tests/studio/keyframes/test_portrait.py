@@ -13,14 +13,14 @@ from videos import demo_clip, encode, read_all
 import tempcons
 from experiments.benchmarks.drawn_keyframes import draw_hat
 from tempcons.base.arrays import blur, pixel_grid, sample
-from tempcons.compositing.filter_file import load_filter
 from tempcons.compositing.image_ops import grown
 from tempcons.compositing.keyframe_flow import blend_films
-from tempcons.compositing.layers.portrait.layer import Portrait
 from tempcons.faces import mesh
 from tempcons.faces.masks.person import segment_person
-from tempcons.tools.filters.settings import parse_settings
-from tempcons.tools.keyframes.footage import Footage
+from tempcons.studio.filters.file import load_filter
+from tempcons.studio.filters.portrait.layer import Portrait
+from tempcons.studio.filters.settings import parse_settings
+from tempcons.studio.keyframes.footage import Footage
 from tempcons.video.read import probe, read_pyav
 
 pytestmark = pytest.mark.slow

@@ -17,8 +17,8 @@ from tempcons.errors import ConfigError, InputError
 from tempcons.faces import mesh
 from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import fill_polygon
-from tempcons.tools.filters.settings import parse_settings
-from tempcons.tools.keyframes.footage import Footage
+from tempcons.studio.filters.settings import parse_settings
+from tempcons.studio.keyframes.footage import Footage
 from tempcons.video.read import probe, read_pyav
 
 pytestmark = pytest.mark.slow

@@ -12,8 +12,8 @@ from videos import demo_clip, encode, read_all
 import tempcons
 from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon
-from tempcons.tools.filters.settings import ApplySettings
-from tempcons.tools.keyframes.footage import Footage
+from tempcons.studio.filters.settings import ApplySettings
+from tempcons.studio.keyframes.footage import Footage
 from tempcons.video.profiles import srgb_profile
 from tempcons.video.read import probe, read_pyav
 

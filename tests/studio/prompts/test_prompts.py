@@ -2,11 +2,11 @@
 
 import pytest
 
-from tempcons.compositing.effect_settings.retouch import Retouch
-from tempcons.compositing.effect_settings.surface import SurfaceConfig
-from tempcons.editing.sentences.parser import retouches_for_prompt
-from tempcons.editing.sentences.scope import scope_of
+from tempcons.compositing.settings import SurfaceConfig
 from tempcons.errors import ConfigError
+from tempcons.studio.effects.retouch import Retouch
+from tempcons.studio.sentences.parser import retouches_for_prompt
+from tempcons.studio.sentences.scope import scope_of
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ import torch
 from safetensors.torch import save_file
 from torch import nn
 
-from tempcons.networks.siglip import END, LENGTH, UNKNOWN, text_features, tokenize
+from tempcons.studio.prompts.siglip import END, LENGTH, UNKNOWN, text_features, tokenize
 
 WIDTH, KNOWN = 128, 20
 # Names of a layer's tensors here, and in PyTorch's encoder.

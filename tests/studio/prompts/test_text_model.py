@@ -4,10 +4,16 @@ import pytest
 import torch
 from composed import parsed
 
-from tempcons.editing import prompts, words
-from tempcons.editing.words import MAX_CHANGE_NORM, MIN_SCORE_GAIN, TARGET_SCORE, LinearTextModel, load_change
 from tempcons.networks.weights import assets, registry
 from tempcons.networks.weights.assets import save_asset
+from tempcons.studio.prompts import checks as prompts, text_model as words
+from tempcons.studio.prompts.text_model import (
+    MAX_CHANGE_NORM,
+    MIN_SCORE_GAIN,
+    TARGET_SCORE,
+    LinearTextModel,
+    load_change,
+)
 
 LEVELS, WIDTH = (2, 6), 4  # rows of the codes, and their width
 MUSTACHE, HAT = torch.eye(4)[:2]  # features; no face varies along the last one
@@ -66,5 +72,5 @@ def test_the_length_of_a_change_is_capped():
 )
 def test_a_prompt_that_faces_cannot_show_gets_a_warning(text, off_face, is_renderable, monkeypatch, caplog):
     monkeypatch.setattr(prompts, "text_change", lambda source, target: torch.tensor([1.0, 0, 0, off_face]))
-    prompts.log_prompts(parsed("edit=words", f"edit.target='{text}'", "edit.check_result=false").edit)
+    parsed("edit=words", f"edit.target='{text}'", "edit.check_result=false").edit.log_texts()
     assert ("edit=nada_text 'edit.target=" in caplog.text) != is_renderable

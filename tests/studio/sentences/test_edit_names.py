@@ -7,13 +7,13 @@ import pytest
 
 import tempcons
 from tempcons.api import compose
-from tempcons.editing import prompts, words
 from tempcons.editing.config import EditConfig
 from tempcons.editing.parse import parse_stack
 from tempcons.errors import ConfigError
 from tempcons.networks.weights import registry
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.preflight import fetch_files
+from tempcons.studio.prompts import checks as prompts, text_model as words
 
 pytestmark = pytest.mark.slow
 
@@ -113,16 +113,17 @@ def test_what_the_tokenizer_does_not_know_is_refused_before_the_download(text, f
 def test_known_accents_are_read_and_an_unread_end_is_announced(tokenizer_only, monkeypatch, caplog):
     monkeypatch.setattr(prompts, "is_renderable", lambda part: True)
     edit = stacked("Beyoncé's “look”", "Beyonce\u0301")
-    prompts.check_texts(edit)
-    prompts.log_prompts(edit)
+    for part in edit.parts:
+        part.check_texts()
+        part.log_texts()
     assert "first 63 tokens" not in caplog.text
-    prompts.log_prompts(stacked("long " * 20 + "hair"))
+    stacked("long " * 20 + "hair").parts[0].log_texts()
     assert "first 63 tokens" in caplog.text
 
 
 def test_a_negation_in_an_explicit_target_is_warned_of(monkeypatch, caplog):
     monkeypatch.setattr(prompts, "is_renderable", lambda part: True)
-    prompts.log_prompts(compose("edit.target=no beard").edit)
+    compose("edit.target=no beard").edit.log_texts()
     assert "'edit=no beard' resolves it" in caplog.text
 
 

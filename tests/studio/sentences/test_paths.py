@@ -4,11 +4,11 @@ import numpy as np
 import pytest
 
 import tempcons
-from tempcons.editing.sentences.parser import parse_text
-from tempcons.editing.sentences.paths import is_path
+from tempcons.base.settings.edit_texts import is_path
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import compose
 from tempcons.run.sweep.names import job_key
+from tempcons.studio.sentences.parser import parse_text
 
 
 @pytest.fixture(autouse=True)

@@ -6,13 +6,13 @@ import pytest
 from sentences import NAMES, load, read
 
 from tempcons.api import compose
-from tempcons.app.library import Choice, Library
-from tempcons.app.tiles import tiles_for_text
-from tempcons.editing.sentences.parser import parse_text
-from tempcons.editing.sentences.vocabulary import NEAREST
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import expand_arguments
-from tempcons.tools.filters.catalogue import find_filter, is_filter_name
+from tempcons.studio.app.library import Choice, Library
+from tempcons.studio.app.tiles import tiles_for_text
+from tempcons.studio.filters.catalogue import find_filter, is_filter_name
+from tempcons.studio.sentences.parser import parse_text
+from tempcons.studio.sentences.vocabulary import NEAREST
 
 pytestmark = pytest.mark.slow
 

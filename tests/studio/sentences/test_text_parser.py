@@ -3,14 +3,14 @@
 import pytest
 
 from tempcons.api import compose
-from tempcons.app.library import Choice, Library
-from tempcons.app.tiles import tiles_for_text
 from tempcons.base.settings.cli import CONF
-from tempcons.compositing.effect_settings.colours import parse_colour
-from tempcons.editing.sentences.parser import parse_text
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import expand_arguments
-from tempcons.tools.filters.catalogue import find_filter
+from tempcons.studio.app.library import Choice, Library
+from tempcons.studio.app.tiles import tiles_for_text
+from tempcons.studio.effects.colours import parse_colour
+from tempcons.studio.filters.catalogue import find_filter
+from tempcons.studio.sentences.parser import parse_text
 
 pytestmark = pytest.mark.slow
 

@@ -6,7 +6,7 @@ import pytest
 from per_frame import error, flickering, panning
 
 from tempcons.base.frames import Frames
-from tempcons.tools.deflicker.placement import find_placement
+from tempcons.tools.placement import find_placement
 
 ORIGINAL = panning(3)
 

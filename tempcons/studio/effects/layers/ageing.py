@@ -7,12 +7,9 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur, resized_square
-from tempcons.compositing.effect_settings.table import BUNDLED
 from tempcons.compositing.image_ops import gray, ramp
 from tempcons.compositing.layer import Order
-from tempcons.compositing.layers.hair_colour import HairColour
 from tempcons.compositing.layers.surface import DARK, relief_gain, shade_skin
-from tempcons.compositing.light import black_body
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.crop import corners, crop_to_source
 from tempcons.faces.head import Head
@@ -20,6 +17,9 @@ from tempcons.faces.masks.occlusion import in_front, opacity
 from tempcons.faces.masks.wide_crop import WideCrop
 from tempcons.faces.mesh import BROWS
 from tempcons.faces.raster import fill_contours
+from tempcons.studio.effects.layers.hair_colour import HairColour
+from tempcons.studio.effects.layers.light import black_body
+from tempcons.studio.effects.table import BUNDLED
 from tempcons.video.buffer import FrameBuffer
 
 PARSED_PX = 96  # side at which the wide crop is parsed; a translucent grey needs less exact masks than a dye

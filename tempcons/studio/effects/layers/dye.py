@@ -7,7 +7,7 @@ from typing import ClassVar
 import numpy as np
 
 from tempcons.compositing.layer import COLOUR, STRENGTH, Layer
-from tempcons.compositing.light import LUMA
+from tempcons.studio.effects.layers.light import LUMA
 
 log = logging.getLogger(__name__)
 

@@ -5,12 +5,12 @@ from collections.abc import Sequence
 import numpy as np
 from PIL import Image
 
-from tempcons.compositing.effect_settings.table import Effect, Furrow, Pigment
 from tempcons.compositing.layers.displacement import Displacement
 from tempcons.compositing.layers.surface import CHART, NEGLIGIBLE, SCATTERING, Surface, chart_coordinates
-from tempcons.compositing.light import SKIN_HUE
 from tempcons.errors import ConfigError
 from tempcons.faces.template import load_template
+from tempcons.studio.effects.layers.light import SKIN_HUE
+from tempcons.studio.effects.table import Effect, Furrow, Pigment
 
 MESH_REACH = 4.0  # texels whose x exceeds this many eye distances lie outside the mesh
 

@@ -9,13 +9,13 @@ import numpy as np
 
 from tempcons.base.arrays import blur, mean_within, pixel_grid
 from tempcons.compositing.image_ops import gray, ramp
-from tempcons.compositing.layers.dye import DyeLayer
-from tempcons.compositing.light import estimate_light
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import visible_skin
 from tempcons.faces.raster import fill_polygon
+from tempcons.studio.effects.layers.dye import DyeLayer
+from tempcons.studio.effects.layers.light import estimate_light
 from tempcons.video.buffer import FrameBuffer
 
 IRIS_RADIUS = 0.093  # an iris is 11.7 mm wide in nearly all adults, whose eyes are 63 mm apart

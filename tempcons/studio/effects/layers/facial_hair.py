@@ -11,15 +11,15 @@ from tempcons.base.arrays import blur
 from tempcons.compositing.image_ops import gray
 from tempcons.compositing.layer import COLOUR, Arrays
 from tempcons.compositing.layers.surface import NEGLIGIBLE, Surface, texels_per_eye_distance
-from tempcons.compositing.light import LUMA, black_body, estimate_light
 from tempcons.compositing.viewport import estimate_softness
 from tempcons.faces.head import Head
-from tempcons.faces.masks.hair import CERTAIN
 from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.masks.wide_crop import area
 from tempcons.faces.mesh import BROWS
 from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.raster import fill_contours
+from tempcons.studio.effects.layers.hair_mask import CERTAIN
+from tempcons.studio.effects.layers.light import LUMA, black_body, estimate_light
 from tempcons.video.buffer import FrameBuffer
 
 

@@ -18,17 +18,17 @@ import numpy as np
 from tempcons.base.arrays import blur, coarse_blur, masked_blur
 from tempcons.compositing.image_ops import bounding_box, ramp
 from tempcons.compositing.layer import FLAG
-from tempcons.compositing.layers.dye import DyeLayer
-from tempcons.compositing.layers.strands import strand_texture, texture_quad
-from tempcons.compositing.light import LUMA, black_body, estimate_light
-from tempcons.compositing.matting import MATTE_RADIUS, strand_matte
+from tempcons.compositing.matting import MATTE_RADIUS
 from tempcons.compositing.viewport import Viewport, camera_blur, estimate_softness
 from tempcons.faces.crop import crop_to_source, side_px, transform
 from tempcons.faces.head import Head
-from tempcons.faces.masks.hair import CERTAIN, MIN_AREA, HairCrop, colour_odds, hair_posterior
 from tempcons.faces.masks.occlusion import opacity
 from tempcons.faces.masks.wide_crop import WideCrop, area
 from tempcons.faces.raster import silhouette
+from tempcons.studio.effects.layers.dye import DyeLayer
+from tempcons.studio.effects.layers.hair_mask import CERTAIN, MIN_AREA, HairCrop, colour_odds, hair_posterior
+from tempcons.studio.effects.layers.light import LUMA, black_body, estimate_light
+from tempcons.studio.effects.layers.strands import strand_matte, strand_texture, texture_quad
 from tempcons.video.buffer import FrameBuffer
 
 # A pixel is examined if its probability of hair exceeds MIN_EXAMINED, and may be dyed above MIN_DYED.

@@ -1,23 +1,22 @@
 """The layer that renders each entry of the table of effects."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 
-from tempcons.compositing.effect_settings.colours import parse_colour
-from tempcons.compositing.effect_settings.retouch import Retouch
-from tempcons.compositing.effect_settings.table import Effect, EffectLayer
 from tempcons.compositing.layer import Layer
-from tempcons.compositing.layers.ageing import Ageing
-from tempcons.compositing.layers.effect_surface import changes_face, effect_surface
-from tempcons.compositing.layers.eye_colour import EyeColour
-from tempcons.compositing.layers.eyelids import ClosedEyes
-from tempcons.compositing.layers.hair_colour import HairColour
-from tempcons.compositing.layers.lipstick import Lipstick
-from tempcons.compositing.layers.scalp import ScalpBackground
-from tempcons.compositing.layers.smooth_skin import SmoothSkin
 from tempcons.compositing.layers.surface import Surface
-from tempcons.compositing.layers.tan import Tan
-from tempcons.compositing.layers.wrinkles import WrinkleRemoval
 from tempcons.errors import ConfigError
+from tempcons.studio.effects.colours import parse_colour
+from tempcons.studio.effects.layers.ageing import Ageing
+from tempcons.studio.effects.layers.effect_surface import changes_face, effect_surface
+from tempcons.studio.effects.layers.eye_colour import EyeColour
+from tempcons.studio.effects.layers.eyelids import ClosedEyes
+from tempcons.studio.effects.layers.hair_colour import HairColour
+from tempcons.studio.effects.layers.lipstick import Lipstick
+from tempcons.studio.effects.layers.scalp import ScalpBackground
+from tempcons.studio.effects.layers.smooth_skin import SmoothSkin
+from tempcons.studio.effects.layers.tan import Tan
+from tempcons.studio.effects.layers.wrinkles import WrinkleRemoval
+from tempcons.studio.effects.table import Effect, EffectLayer
 
 LAYERS: dict[EffectLayer, Callable[[Effect], Layer]] = {
     "surface": effect_surface,
@@ -34,17 +33,10 @@ LAYERS: dict[EffectLayer, Callable[[Effect], Layer]] = {
 }
 
 
-def is_openly_licensed(retouches: Iterable[Retouch]) -> bool:
-    """Return whether retouches work without the trained parser, whose licence is restricted."""
-    return all(retouch.effect.layer in ("lipstick", "smooth") for retouch in retouches)
-
-
-def mesh_layer_for(retouch: Retouch) -> Layer:
-    """Return the layer of a retouch, before it is fitted to a person. Raises ConfigError for an invalid effect."""
-    layer = LAYERS[retouch.effect.layer](retouch.effect)
+def layer_of(name: str, effect: Effect) -> Layer:
+    """Return an effect's layer, before it is fitted to a person. Raises ConfigError for an invalid effect."""
+    layer = LAYERS[effect.layer](effect)
     if isinstance(layer, Surface) and not changes_face(layer):
-        remedy = (
-            "the face spans x from 0 to 1.1 and y from -1 to 1.8; check places, opacities, and that a mask has white"
-        )
-        raise ConfigError("effects", f"{retouch.kind} changes no pixel of a face", remedy)
-    return layer.scaled(retouch.strength)
+        remedy = "the face spans x from 0 to 1.1 and y from -1 to 1.8; check places, opacities and a mask's white"
+        raise ConfigError("effects", f"{name} changes no pixel of a face", remedy)
+    return layer

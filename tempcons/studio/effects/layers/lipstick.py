@@ -12,9 +12,7 @@ import numpy as np
 
 from tempcons.base.arrays import blur, mean_within
 from tempcons.compositing.image_ops import gray, ramp
-from tempcons.compositing.layers.dye import DyeLayer
 from tempcons.compositing.layers.surface import DARK
-from tempcons.compositing.light import SKIN_HUE, estimate_light
 from tempcons.compositing.matting import behind_occluders
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh
@@ -22,6 +20,8 @@ from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import visible_skin
 from tempcons.faces.mesh_tracking import TURNED
 from tempcons.faces.raster import fill_polygon
+from tempcons.studio.effects.layers.dye import DyeLayer
+from tempcons.studio.effects.layers.light import SKIN_HUE, estimate_light
 from tempcons.video.buffer import FrameBuffer
 
 SKIN_MARGIN = 0.16  # width of the surrounding skin that the lips are compared with

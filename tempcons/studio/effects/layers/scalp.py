@@ -12,13 +12,14 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, mean_within, pixel_grid
+from tempcons.base.arrays import blur, mean_within
 from tempcons.compositing.image_ops import disc, fill_holes, ramp
 from tempcons.compositing.layer import Layer, Order
+from tempcons.compositing.matting import above_ears
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import MASK_PX, Head
 from tempcons.faces.mesh_detection import HeadImage
-from tempcons.faces.pose import BROWS_Y, Pose
+from tempcons.faces.pose import BROWS_Y
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
 from tempcons.video.buffer import FrameBuffer
@@ -26,9 +27,7 @@ from tempcons.video.buffer import FrameBuffer
 # The skull is an ellipsoid with this centre and these radii, in head coordinates.
 SKULL_CENTRE = np.array([0, -0.3, 1.15])
 SKULL_RADII = np.array([1.1, 1.3, 1.35])
-BETWEEN_EARS = np.array([0, 0, 1.1])
-# The fill fades out between the heights EARS_Y. Hair-coloured pixels are removed farther down, to SIDEBURNS_Y.
-EARS_Y, SIDEBURNS_Y = (-0.35, -0.05), (0.1, 0.35)
+SIDEBURNS_Y = 0.1, 0.35  # hair-coloured pixels are removed below the ears' top, down to these heights
 HAIR_MARGIN = 0.3  # how far the generator's halo extends beyond the source's hair
 SPARSE = 0.35  # fraction of the background that shows through short hair
 SMOOTHING = 0.05  # sigma of the blur on masks that are computed from colours
@@ -44,12 +43,6 @@ def _skull_points() -> np.ndarray:
 
 
 SKULL = _skull_points()
-
-
-def above_ears(pose: Pose, size: tuple[int, int], heights: tuple[float, float] = EARS_Y) -> np.ndarray:
-    """Return a mask (H, W) that falls from 1 to 0 at the top of the ears, for a pose in its pixels."""
-    down = pose.rotation[:2, 1] / pose.scale
-    return 1 - ramp((pixel_grid(size) - pose.to_image(BETWEEN_EARS)[:2]) @ down, heights).astype(np.float32)
 
 
 @dataclass(frozen=True)

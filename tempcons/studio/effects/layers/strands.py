@@ -8,6 +8,7 @@ import numpy as np
 
 from tempcons.base.arrays import blur, coarse_blur, pixel_grid, sample
 from tempcons.compositing.image_ops import disc, ramp
+from tempcons.compositing.matting import MATTE_EPS
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.crop import corners, side_px, source_to_crop
 from tempcons.faces.head import Head
@@ -100,3 +101,33 @@ def strand_texture(intensity: np.ndarray, hair: np.ndarray, head: Head, view: Vi
     strands = blur_along(noise, cv2.merge([np.sin(slant), np.cos(slant)]), length * unit, passes=7)
     strands -= 0.8 * blur(strands, 0.02 * unit)  # interpolation has also blurred across the strands
     return (0.45 + 0.43 * straight) * strands / np.sqrt(blur(strands**2, ORIENTATION_SIGMA * unit) + np.float32(1e-9))
+
+
+def strand_matte(
+    intensity: np.ndarray, mask: np.ndarray, reach: np.ndarray, radius: float
+) -> tuple[np.ndarray, np.ndarray]:
+    """Return the slope and offset (h, w) that map an intensity, also at a higher resolution, to the alpha of hair.
+
+    Near the edge of the mask (h, w), a pixel is ``alpha * hair + (1 - alpha) * background``. Solving that for alpha
+    finds single strands, where hair and background are uniform and differ. Elsewhere the mask is unchanged.
+
+    Args:
+        reach: (h, w) where there may be strands outside the mask.
+        radius: px over which the mask's edge is uncertain.
+    """
+    window = (2 * round(2 * radius) + 3,) * 2
+    moments = []
+    for side in (mask, 1 - cv2.dilate(mask, np.ones((3, 3), np.uint8))):
+        weight = np.square(side * side)
+        total = cv2.blur(weight, window) + np.float32(1e-4)
+        mean = cv2.blur(weight * intensity, window) / total
+        moments.append((total, mean, np.abs(cv2.blur(weight * intensity**2, window) / total - mean**2)))
+    (near_hair, hair, hair_variance), (near_background, background, background_variance) = moments
+    contrast = hair - background
+    mask = cv2.GaussianBlur(mask, (5, 5), 0)
+    variance = mask * hair_variance + (1 - mask) * 2 * background_variance
+    is_edge = (10 * np.minimum(near_hair, near_background)).clip(0, 1) * np.maximum(reach, (3 * mask).clip(0, 1))
+    slope = is_edge * contrast / (contrast**2 + 6 * variance + MATTE_EPS)
+    offset = (1 - slope * contrast) * mask - slope * background
+    # Stretch alpha beyond [0, 1], so that clipping removes the noise in clear background and in solid hair.
+    return 1.2 * slope, 1.2 * offset - 0.08

@@ -9,7 +9,6 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur
-from tempcons.compositing.effect_settings.table import Rgb, effect_table
 from tempcons.compositing.image_ops import is_monochrome, ramp
 from tempcons.compositing.layer import STRENGTH, Bounds, Layer, Order
 from tempcons.compositing.layers.surface import DARK
@@ -19,6 +18,7 @@ from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.wide_crop import WideCrop
 from tempcons.faces.raster import fill_contours, silhouette
+from tempcons.studio.effects.table import Rgb, effect_table
 from tempcons.video.buffer import FrameBuffer
 
 # Redness is the log ratio of red to green. The tan fades in between these fractions of the face's redness, which is

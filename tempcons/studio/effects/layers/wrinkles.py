@@ -12,13 +12,13 @@ import numpy as np
 from tempcons.base.arrays import blur, masked_blur, mean_within
 from tempcons.compositing.image_ops import disc, gray, ramp
 from tempcons.compositing.layer import FLAG, STRENGTH, Layer, Order
-from tempcons.compositing.layers.smooth_skin import ABOVE_BEARD, beard_area, points_with_forehead
 from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.raster import fill_contours, fill_polygon, silhouette
+from tempcons.studio.effects.layers.smooth_skin import ABOVE_BEARD, beard_area, points_with_forehead
 from tempcons.video.buffer import FrameBuffer
 
 GRID_PX = 48  # maximum samples per eye distance of the grid that smooth quantities are computed on

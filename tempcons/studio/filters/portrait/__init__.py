@@ -1,4 +1,1 @@
-"""The portrait layer: edited keyframes beyond the face mesh, such as headwear, hair and clothes.
-
-It may import what ``layers`` may.
-"""
+"""The portrait layer: edited keyframes beyond the face mesh, such as headwear, hair and clothes."""

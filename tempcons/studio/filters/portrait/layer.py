@@ -12,16 +12,16 @@ from tempcons.base.arrays import sample
 from tempcons.compositing.image_ops import gray
 from tempcons.compositing.keyframe_flow import keyframe_weights
 from tempcons.compositing.layer import FLAG, STRENGTH, Arrays, Bounds, Layer, Order
-from tempcons.compositing.layers.paint import estimate_white, skin_difference
-from tempcons.compositing.layers.portrait.coverage import Coverage
-from tempcons.compositing.layers.portrait.placement import GRID_EYES_PX, Observation
-from tempcons.compositing.layers.portrait.rendering import render_part
-from tempcons.compositing.layers.portrait.sprite import SHARP_POINTS, Sprite
 from tempcons.compositing.viewport import Viewport, estimate_softness
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.masks.person import segment_person
+from tempcons.studio.filters.paint import estimate_white, skin_difference
+from tempcons.studio.filters.portrait.coverage import Coverage
+from tempcons.studio.filters.portrait.placement import GRID_EYES_PX, Observation
+from tempcons.studio.filters.portrait.rendering import render_part
+from tempcons.studio.filters.portrait.sprite import SHARP_POINTS, Sprite
 from tempcons.video.buffer import FrameBuffer
 
 MARGIN = 0.6  # margin around the sprites within which the flow is measured, in eye distances

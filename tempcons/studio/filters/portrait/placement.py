@@ -14,10 +14,10 @@ import numpy as np
 from tempcons.base.arrays import blur, pixel_grid, sample
 from tempcons.compositing.image_ops import channel_max, connected_to, gray, grown, ramp
 from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
-from tempcons.compositing.layers.portrait.sprite import SKULL, Scene, Sprite
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import Head
 from tempcons.faces.masks.skin_model import OPPONENT
+from tempcons.studio.filters.portrait.sprite import SKULL, Scene, Sprite
 
 # The most samples of the grid per eye distance. Lower: the flow misses small motions. Higher: it is slow.
 GRID_EYES_PX = 36

@@ -9,12 +9,12 @@ import numpy as np
 from tempcons.base.arrays import blur, sample
 from tempcons.compositing.image_ops import bounding_box, channel_max, ramp
 from tempcons.compositing.keyframe_flow import blend_films
-from tempcons.compositing.layers.portrait.placement import Observation, Placement, place
-from tempcons.compositing.layers.portrait.sprite import Sprite
 from tempcons.compositing.viewport import Viewport, camera_blur, estimate_grain
 from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
+from tempcons.studio.filters.portrait.placement import Observation, Placement, place
+from tempcons.studio.filters.portrait.sprite import Sprite
 from tempcons.video.buffer import FrameBuffer
 
 MIN_GRAIN = 0.7  # noise below this intensity comes from the rounding to 8 bits, and isn't film grain

@@ -15,12 +15,12 @@ import numpy as np
 from tempcons.base.arrays import blur, sample
 from tempcons.compositing.image_ops import channel_max, gray, grown, ramp
 from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
-from tempcons.compositing.layers.portrait.analogy import Analogy, View, describe
-from tempcons.compositing.layers.portrait.drawn_face import DrawnFace
-from tempcons.compositing.layers.portrait.plate import Plate
-from tempcons.compositing.layers.portrait.sprite import Sprite
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import Head
+from tempcons.studio.filters.portrait.analogy import Analogy, View, describe
+from tempcons.studio.filters.portrait.drawn_face import DrawnFace
+from tempcons.studio.filters.portrait.plate import Plate
+from tempcons.studio.filters.portrait.sprite import Sprite
 from tempcons.video.buffer import RgbBuffer
 
 # Lengths are in samples of the grid.

@@ -11,12 +11,12 @@ from tempcons.base.arrays import resized
 from tempcons.compositing.image_ops import gray
 from tempcons.compositing.keyframe_flow import blend_films, keyframe_weights
 from tempcons.compositing.layer import STRENGTH, Arrays, Bounds, Layer, Order
-from tempcons.compositing.layers.portrait.analogy import Analogy, View, grid_of
-from tempcons.compositing.layers.portrait.coverage import Coverage
-from tempcons.compositing.layers.portrait.restyled import Restyled, render_restyled
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.person import segment_person
+from tempcons.studio.filters.portrait.analogy import Analogy, View, grid_of
+from tempcons.studio.filters.portrait.coverage import Coverage
+from tempcons.studio.filters.portrait.restyled import Restyled, render_restyled
 from tempcons.video.buffer import FrameBuffer, full_window
 
 FACELESS_EYES = 1 / 10  # the eye distance that the segmenter assumes without a face, relative to the frame's height

@@ -13,13 +13,13 @@ import numpy as np
 
 from tempcons.base.arrays import blur, pixel_grid, sample, shrunk
 from tempcons.compositing.image_ops import ramp
-from tempcons.compositing.layers.portrait.plate import Plate
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.pose import Pose
 from tempcons.faces.raster import rasterise
 from tempcons.faces.template import load_template
+from tempcons.studio.filters.portrait.plate import Plate
 
 # In head coordinates: the centre of the cranium, and the joint about which the head turns.
 SKULL = np.array([0, -0.4, 1.15])

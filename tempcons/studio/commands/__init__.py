@@ -1,0 +1,1 @@
+"""The studio's subcommands; see :mod:`tempcons.commands`."""
