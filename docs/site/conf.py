@@ -11,7 +11,7 @@ project, release = "tempcons", tempcons.__version__
 extensions = ["myst_nb", "sphinx.ext.autodoc", "sphinx.ext.napoleon", "sphinx.ext.viewcode"]
 
 root_doc = "README"
-include_patterns = ["README.md", "CONTRIBUTING.md", "docs/**", "notebooks/*.ipynb", "tempcons/assets/**.md"]
+include_patterns = ["README.md", "CONTRIBUTING.md", "docs/**", "notebooks/*.ipynb", "tempcons/**.md"]
 include_patterns += ["experiments/README.md", "tests/oracles/README.md"]
 exclude_patterns = [".*", "build", "outputs"]  # large folders that needn't be searched
 
@@ -19,10 +19,11 @@ exclude_patterns = [".*", "build", "outputs"]  # large folders that needn't be s
 SECTIONS = {
     "Getting started": ["docs/install", "docs/tutorial", "docs/glossary"],
     "Research": ["docs/method", "docs/results", "docs/measuring", "docs/sweeps", "docs/gpus", "docs/own_model"],
-    "Editing": ["docs/styles", "docs/words", "docs/layers", "docs/paint", "docs/filters", "docs/steady", "docs/page"],
+    "Editing": ["docs/styles", "docs/layers", "docs/steady"],
     "Reference": ["docs/reference", "docs/site/api", "docs/inputs", "docs/licences", "docs/site/cards"],
     "Notebooks": ["notebooks/*"],
     "Development": ["docs/develop", "CONTRIBUTING", "experiments/README", "tests/oracles/README"],
+    "Studio": ["docs/studio", "docs/page", "docs/filters", "docs/paint", "docs/words", "docs/own_style"],
 }
 
 myst_heading_anchors = 4  # the same anchors as on GitHub
@@ -36,7 +37,7 @@ maximum_signature_line_length = 80
 toc_object_entries_show_parents = "hide"
 
 html_theme, html_title = "furo", f"{project} {release}"
-html_favicon = "../../tempcons/app/page/logo.svg"
+html_favicon = "../../tempcons/studio/app/page/logo.svg"
 html_static_path = html_css_files = ["tables.css"]
 html_extra_path = ["index.html"]
 html_show_copyright = html_copy_source = False
