@@ -97,13 +97,15 @@ def print_job_settings(flags: Namespace) -> None:
 
 
 def check_flags(flags: Namespace) -> None:
-    """Raise ConfigError for flags that can't be combined, which Hydra would report with a traceback."""
+    """Raise ConfigError for flags that can't be combined, or for a missing folder."""
     actions = [name for name in ("run", "multirun", "cfg", "info", "shell_completion") if getattr(flags, name)]
     if len(actions) > 1:
         names = " and ".join(f"--{name.replace('_', '-')}" for name in actions)
         raise ConfigError("config", f"{names} can't be combined", "give one of them")
     if flags.resolve and not (flags.cfg or flags.help):
         raise ConfigError("config", "--resolve has nothing to print", "add --cfg job")
+    if flags.config_dir and not Path(flags.config_dir).is_dir():
+        raise ConfigError("config", f"--config-dir {flags.config_dir} is not found", "give a folder of config groups")
 
 
 def spin_if_idle() -> None:

@@ -51,7 +51,6 @@ class StudioEdit(EditConfig):
 
     @property
     def stand_ins(self) -> list[ReadyLayer]:
-        """The retouches that do all that a prompt such as "blond hair" asks for."""
         retouches = retouches_for_prompt(self.target) if self.layer == "auto" and self.strength > 0 else ()
         return [self._scaled(retouch) for retouch in retouches]
 
