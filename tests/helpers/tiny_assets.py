@@ -53,8 +53,10 @@ def write_assets(folder: Path) -> Path:
         save_asset(folder / f"{thing}.safetensors", readouts, thing, {})
     never = torch.zeros(FEATURES + 1)
     save_asset(folder / "attributes.safetensors", dict.fromkeys(("glasses", "beard", "hat"), never), "classifiers", {})
+    # Full shading would project the colours onto paper, which leaves a random generator hardly any contrast.
+    pencil = replace(PENCIL, shading=0.99)
     for name, changes in looks.items():
-        save_style(folder / f"nada_{name}.safetensors", changes, PENCIL, "mobile")
+        save_style(folder / f"nada_{name}.safetensors", changes, pencil, "mobile")
     return folder
 
 

@@ -23,7 +23,7 @@ PAINT_SETTINGS: Table = {
     "poses": (parse_flag, "true or false; true also writes frames with the head turned to either side"),
     "restyled": (
         lambda text: RESTYLED[text.lower()],
-        "true for the whole picture, false for the person alone, or auto",
+        "auto, true or false; true uses the whole picture",
     ),
 }
 EXPECTED = {name: expected for name, (_, expected) in (PAINT_SETTINGS | SETTINGS).items()}

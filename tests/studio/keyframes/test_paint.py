@@ -304,10 +304,8 @@ print(json.dumps([opened, list(sys.modules)]))
     done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=True)
     opened, modules = json.loads(done.stdout.splitlines()[-1])
     assert not {"torch", "scipy", "pandas"} & set(modules)
-    assert {Path(path).name for path in opened if Path(path).is_relative_to(ROOT / "tempcons" / "assets")} == {
-        "template.safetensors",
-        "vocabulary.yaml",  # a part of the code
-    }
+    bundled = [Path(path) for path in opened if Path(path).is_relative_to(ROOT / "tempcons")]
+    assert {path.name for path in bundled if path.suffix in (".safetensors", ".png")} == {"template.safetensors"}
     loaded = {name: entry.licence for name, entry in registry.entries().items() if str(entry.path) in opened}
     filter_ = load_filter(tmp_path / "outputs" / "painted" / "talk_painted.safetensors")
     assert filter_.licences == loaded | {"face-template": "Apache-2.0"}
