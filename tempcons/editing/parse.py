@@ -119,11 +119,10 @@ def _parts(requests: Sequence[EditRequest], shared: dict[str, Any], catalogue: C
     parts = []
     for request in requests:
         edit = request.edit
-        is_prompt = request.is_prompt
-        values = {"name": edit} | _resolved(catalogue.load("edit", "words" if is_prompt else edit), edit)
+        values = {"name": edit} | _resolved(catalogue.load("edit", "words" if request.is_prompt else edit), edit)
         factor_of_file = values.get("strength", 1.0) if TARGET in values else 1.0
         values |= {key: shared[key] for key in values if key in shared and key not in ("name", "description")}
-        if is_prompt:
+        if request.is_prompt:
             values |= {"name": edit, "target": edit}
         if "???" in values.values():
             raise ConfigError("config", f"edit.stack: {edit} lacks a setting", "add it, as in +edit.file=PATH")

@@ -100,7 +100,7 @@ def _print_readings(texts: Sequence[str], edits: Collection[str]) -> None:
     for text in texts:
         if is_path(text) or text in edits or (reader := extension.load()) is None:
             continue
-        reading = reader.parse_text(text, edits)
+        reading = reader.read_text(text, edits)
         if list(map(str, reading.requests)) != [text]:
             for line in (reading, *reading.notes):
                 print(f"edit: {line}", flush=True, file=sys.stderr)

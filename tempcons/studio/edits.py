@@ -1,6 +1,7 @@
 """What a run needs of the studio; see :mod:`tempcons.base.settings.extension`. It can be imported without PyTorch."""
 
 import os
+from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -9,9 +10,8 @@ from tempcons.compositing.settings import LayerKind, LayerSpec, ReadyLayer
 from tempcons.editing.config import EditConfig, Trial
 from tempcons.studio.effects.retouch import MAX_STRENGTH, Retouch
 from tempcons.studio.effects.table import OWN_FILE_VARIABLE, effect_table
-from tempcons.studio.prompts import IMAGE_MODEL_WEIGHTS
-from tempcons.studio.prompts.editor import Prompt
-from tempcons.studio.sentences.parser import parse_text as parse_text, retouches_for_prompt
+from tempcons.studio.prompts.editor import IMAGE_MODEL_WEIGHTS, Prompt, check_characters
+from tempcons.studio.sentences.parser import Reading, parse_text, retouches_for_prompt
 from tempcons.studio.sentences.scope import scope_of
 
 # What a replacement covers and protects if its prompt names only one part of the head.
@@ -78,6 +78,14 @@ class StudioEdit(EditConfig):
         from tempcons.studio.prompts.checks import check_prompt
 
         return check_prompt(self, trial)
+
+
+def read_text(text: str, names: Collection[str]) -> Reading:
+    """Like :func:`parse_text`, but raise ConfigError for a prompt that the text model can't read."""
+    reading = parse_text(text, names)
+    for prompt in (request.edit for request in reading.requests if request.is_prompt):
+        check_characters(prompt)
+    return reading
 
 
 def save_layers(*arguments: Any) -> dict[str, Path]:

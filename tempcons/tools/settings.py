@@ -26,10 +26,9 @@ def parse_frame(text: str) -> int | str:
 
 
 FLAG = (parse_flag, "true or false")
-FRAME = (parse_frame, "a frame id or a time")
 VIDEO_SETTINGS: Table = {
-    "clip.start": FRAME,
-    "clip.end": FRAME,
+    "clip.start": (parse_frame, "a frame id or a time"),
+    "clip.end": (parse_frame, "a frame id or a time"),
     "clip.num_frames": (int, "a whole number"),
     "clip.fps": (float, "a number; a folder of images is then one clip"),
     "render.label": FLAG,

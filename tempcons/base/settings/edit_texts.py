@@ -31,7 +31,7 @@ def requests_in(text: str, names: Collection[str]) -> list[EditRequest]:
     name, strength = split_strength(text)
     if name in names or (reader := extension.load()) is None:
         return [EditRequest(name, strength=strength)]
-    return reader.parse_text(text, names).requests
+    return reader.read_text(text, names).requests
 
 
 def split_strength(text: str) -> tuple[str, float]:

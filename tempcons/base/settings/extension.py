@@ -2,7 +2,7 @@
 
 It is imported only when a run needs it. Its module ``edits`` has these members:
 
-- ``parse_text(text, names)`` reads a text that is no edit's name.
+- ``read_text(text, names)`` reads a text that is no edit's name.
 - ``StudioEdit`` is the subclass of :class:`~tempcons.editing.config.EditConfig` for the edits that need the package.
 - ``save_layers(folder, name, layers, weights)`` stores a run's layers for other videos.
 - ``own_files()`` lists the user's files that the package reads.

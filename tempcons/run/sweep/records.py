@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from tempcons.base.runtime.run_files import RECORD
+from tempcons.base.settings.old_names import TARGETS
 from tempcons.base.settings.origin import COMMAND_LINE
 from tempcons.base.settings.quoting import CLIP, FILES
 from tempcons.base.settings.saved_run import SavedRun, load_saved_run
@@ -92,7 +93,7 @@ def read_record(run: Path, start: Path | None = None) -> Record:
 
 
 def _with_record(record: Record, stored: Mapping[str, Any]) -> Record:
-    settings = _as_texts(stored["settings"])
+    settings = _as_texts({name: TARGETS.get(str(value), value) for name, value in stored["settings"].items()})
     contents = stored["contents"]
     paths = {name: settings[name] for name in contents}
     values = settings | contents

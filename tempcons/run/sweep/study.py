@@ -1,8 +1,9 @@
 """The jobs of a table, with the settings in which they differ. Sweeps and single runs get both from their records."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import pandas as pd
 
@@ -90,7 +91,7 @@ def _columns(records: Sequence[Record]) -> list[str]:
         return len(values) > 1
 
     columns = list(filter(differs, dict.fromkeys(candidates)))
-    for equals in _groups(done, columns):
+    for equals in grouped(done, columns, lambda record: record.values):
         for name in _differing([record.values for record in equals]):
             recorded = {record.values[name] for record in equals if name in record.values}  # a release may lack it
             if len(recorded) > 1 and not is_within(name, *DERIVED):
@@ -104,11 +105,11 @@ def _differing(mappings: Sequence[dict[str, str]]) -> list[str]:
     return [name for name in names if len({mapping.get(name) for mapping in mappings}) > 1]
 
 
-def _groups(records: Iterable[Record], names: Sequence[str]) -> list[list[Record]]:
-    """Group the records that agree in these settings."""
-    groups: dict[tuple[str | None, ...], list[Record]] = {}
-    for record in records:
-        groups.setdefault(tuple(map(record.values.get, names)), []).append(record)
+def grouped(items: Iterable[Any], names: Sequence[str], settings: Callable[[Any], Mapping]) -> list[list[Any]]:
+    """Group the items whose ``settings`` agree in the values of these names."""
+    groups: dict[tuple, list[Any]] = {}
+    for item in items:
+        groups.setdefault(tuple(map(settings(item).get, names)), []).append(item)
     return list(groups.values())
 
 

@@ -12,6 +12,7 @@ from scipy.special import stdtrit
 
 from tempcons.run.sweep.clips import clip_columns, common_clips
 from tempcons.run.sweep.results import METRIC_COLUMNS
+from tempcons.run.sweep.study import grouped
 
 INPUTS = ("edit", "edit.stack", "edit.target", "edit.file", "clip", "clip.path", "codes")  # they choose the video
 # These choose the frames or the face. Figures of other frames say nothing about the other settings.
@@ -114,16 +115,9 @@ def compare_variants(variants: list[Variant]) -> list[VariantPair]:
     If only edits are swept, they are compared with each other. Variants on other frames are never compared.
     """
     comparisons = []
-    for on_same_frames in _grouped(variants, FRAMES):
-        groups = _grouped(on_same_frames, INPUTS)
+    for on_same_frames in grouped(variants, FRAMES, lambda variant: variant.settings):
+        groups = grouped(on_same_frames, INPUTS, lambda variant: variant.settings)
         for group in filter(has_spread, groups if len(groups) < len(on_same_frames) else [on_same_frames]):
             reference = next(variant for variant in group if has_spread([variant]))
             comparisons += [VariantPair(variant, reference) for variant in group if variant is not reference]
     return comparisons
-
-
-def _grouped(variants: list[Variant], names: tuple[str, ...]) -> list[list[Variant]]:
-    groups: dict[tuple[str | None, ...], list[Variant]] = {}
-    for variant in variants:
-        groups.setdefault(tuple(map(variant.settings.get, names)), []).append(variant)
-    return list(groups.values())

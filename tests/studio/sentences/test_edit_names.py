@@ -139,3 +139,9 @@ def test_the_limit_holds_for_each_text_of_a_list():
     assert stacked("a " * 499 + "ox").parts[0].target.endswith("ox")
     with pytest.raises(ConfigError, match="1,001 characters, the limit is 1,000"):
         stacked("smile", "a " * 499 + "hat")
+
+
+def test_an_unreadable_prompt_gets_its_error_and_no_advice(capsys):
+    with pytest.raises(ConfigError, match="tokenizer doesn't know"):
+        compose("edit=戴眼镜")
+    assert capsys.readouterr().err == ""
