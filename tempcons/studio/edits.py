@@ -10,7 +10,8 @@ from tempcons.compositing.settings import LayerKind, LayerSpec, ReadyLayer
 from tempcons.editing.config import EditConfig, Trial
 from tempcons.studio.effects.retouch import MAX_STRENGTH, Retouch
 from tempcons.studio.effects.table import OWN_FILE_VARIABLE, effect_table
-from tempcons.studio.prompts.editor import IMAGE_MODEL_WEIGHTS, Prompt, check_characters
+from tempcons.studio.prompts import IMAGE_MODEL_WEIGHTS
+from tempcons.studio.prompts.editor import Prompt, check_characters
 from tempcons.studio.sentences.parser import Reading, parse_text, retouches_for_prompt
 from tempcons.studio.sentences.scope import scope_of
 

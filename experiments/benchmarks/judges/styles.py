@@ -26,7 +26,7 @@ from tempcons.networks.weights import registry
 from tempcons.networks.weights.assets import load_asset
 from tempcons.networks.weights.fetch import fetch
 from tempcons.networks.weights.load import load_clip
-from tempcons.studio.prompts.editor import TEXT_MODEL_WEIGHTS
+from tempcons.studio.prompts import TEXT_MODEL_WEIGHTS
 from tempcons.studio.prompts.siglip import text_features, tokenize
 from tempcons.studio.prompts.siglip_image import image_features
 from tempcons.studio.prompts.text_model import vocabulary

@@ -18,8 +18,8 @@ from tempcons.faces.mesh_tracking import head_crop
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.fetch import IS_DRY_RUN, fetch_packaged
 from tempcons.studio.effects.layers.hair_mask import HairCrop, hair_below_eyes
-from tempcons.studio.prompts import siglip_image
-from tempcons.studio.prompts.editor import IMAGE_MODEL_WEIGHTS as WEIGHTS, TEXT_MODEL_WEIGHTS, unknown_to_tokenizer
+from tempcons.studio.prompts import IMAGE_MODEL_WEIGHTS as WEIGHTS, TEXT_MODEL_WEIGHTS, siglip_image
+from tempcons.studio.prompts.editor import unknown_to_tokenizer
 from tempcons.studio.prompts.siglip import LENGTH, UNKNOWN, segment
 from tempcons.studio.prompts.text_model import LinearTextModel, text_change, vocabulary
 from tempcons.studio.sentences.clauses import has_negation

@@ -9,13 +9,12 @@ from typing import TYPE_CHECKING
 from tempcons.editing.editor_settings import TextEditor
 from tempcons.editing.editors.codes import CodeEditor
 from tempcons.errors import ConfigError
+from tempcons.studio.prompts import TEXT_MODEL_WEIGHTS
 
 if TYPE_CHECKING:
     from tempcons.editing.editors.codes import Change
     from tempcons.networks.family import Family
 
-TEXT_MODEL_WEIGHTS = ("siglip-text", "siglip-pieces")  # the text encoder and its tokenizer
-IMAGE_MODEL_WEIGHTS = "siglip-image"
 MAX_LISTED = 8  # an error lists at most this many unknown characters
 
 

@@ -15,7 +15,7 @@ from torch import Tensor
 from tempcons.networks.family import Records
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.assets import load_asset
-from tempcons.studio.prompts.editor import TEXT_MODEL_WEIGHTS
+from tempcons.studio.prompts import TEXT_MODEL_WEIGHTS
 from tempcons.studio.prompts.siglip import text_features, tokenize
 
 PROMPT_TEMPLATES = ("{}", "a photo of {}", "a portrait of {}")
