@@ -50,6 +50,7 @@ class MetricsConfig:
     slice_row: float  # row of the x-t slices, as a fraction of the height
     identity: bool = False  # measure whether the face stays the same person (run/metrics/identity.py)
     gradients: bool = False  # measure each loss term's part of the gradient
+    same_motion_step: bool = False  # the baselines and the compared recipe get the motion step if the result has it
 
     def __post_init__(self) -> None:
         check_number("metrics.every_epochs", self.every_epochs, 0)

@@ -6,7 +6,6 @@ from typing import Any
 from tempcons.consistency.metrics.evaluate import ERRORS
 from tempcons.consistency.metrics.ewarp import safe_ratio
 from tempcons.consistency.stage_names import COMPARISONS, MOVED, SOURCE, WARP, compared_videos
-from tempcons.run.metrics.table import format_change
 
 Summaries = Mapping[str, Mapping[str, Any]]  # the metrics of each video, by its name
 
@@ -46,17 +45,20 @@ def _format_value(summaries: Summaries, video: str, metric: str) -> str:
 
 
 def describe_gain(summaries: Summaries) -> str:
-    """Say how the phases, and the whole method, changed E_warp; empty if none ran, or if it couldn't be measured."""
-    changes = []
-    for comparison, (before, after) in compared_videos(summaries).items():
-        ratio = safe_ratio(summaries[after].get("e_warp"), summaries[before].get("e_warp"))
-        if ratio is not None:
-            change = f"by {format_change(ratio)}"
-            changes.append(f"{change} {COMPARISONS[comparison]}" if MOVED in summaries else change)
-    gain = f"The phases change E_warp {', and '.join(changes)}." if changes else ""
-    total = (
-        safe_ratio(summaries[MOVED].get("e_warp"), summaries["direct"].get("e_warp")) if MOVED in summaries else None
-    )
-    if gain and total is not None:
-        gain += f" From the direct edit to the result, it changes by {format_change(total)}."
-    return gain
+    """Say how the phases changed E_warp; empty if none ran, or if it couldn't be measured.
+
+    If the result has the motion step, it is compared with the direct edit that has this step too.
+    """
+    comparison = "with_motion" if MOVED in summaries else "before_motion"
+    pairs = compared_videos(summaries)
+    if comparison not in pairs:
+        return ""
+    before, after = pairs[comparison]
+    ratio = safe_ratio(summaries[after].get("e_warp"), summaries[before].get("e_warp"))
+    if ratio is None:
+        return ""
+    percent = round(100 * abs(ratio - 1))
+    verb = "lower" if ratio < 1 else "raise"
+    change = f"{verb} E_warp by {percent}%" if percent else "leave E_warp unchanged"
+    condition = f", {COMPARISONS[comparison]}" if MOVED in summaries else ""
+    return f"The phases {change}{condition}."

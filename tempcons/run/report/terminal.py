@@ -1,7 +1,6 @@
 """The last screen of a run."""
 
 from tempcons.consistency.metrics.common_pairs import describe_left_out
-from tempcons.consistency.stage_names import MOVED
 from tempcons.run.metrics.columns import columns_of
 from tempcons.run.metrics.identity import IDENTITY
 from tempcons.run.metrics.table import print_cells, print_table
@@ -13,17 +12,14 @@ def print_metrics(run: Run) -> None:
     """Print a run's summary, or its whole table if the user asked for more rows or columns."""
     rows = run.summaries
     has_extras = rows.keys() - ROWS or rows["direct"].keys() & IDENTITY
-    is_whole_table = has_extras or "lpips" not in run.result
-    if is_whole_table:
+    if has_extras or "lpips" not in run.result:
         print_table(run.title, rows, columns_of(rows), baseline="direct")
         for note in describe_left_out(rows):
             print(f"{note}.")
     else:
         title = f"{run.title}: flicker (warping errors in 1e-4, lower is better) and its cost"
         print_cells(title, summary_table(rows, run.inversion))
-    gain = describe_gain(rows)
-    is_gain_in_table = is_whole_table and MOVED not in rows  # its percentages compare with the direct edit
-    if gain and not is_gain_in_table:
+    if gain := describe_gain(rows):
         print(gain)
     if run.reconstruction:
         print(run.reconstruction.describe())

@@ -74,6 +74,9 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
     evaluator = measurements.evaluator
     videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
     baselines = run_baselines(config, edited, geometry, person.latents, context.without_logging())
+    if config.metrics.same_motion_step and MOVED in phases:
+        motion_step = CachedPhases.of(edited, config.recipe, context).moved
+        baselines = {name: motion_step(frames)[0] for name, frames in baselines.items()}
     measured = {**videos, **baselines}
     measured |= _controls(whole, indices, config, context)
     measured[SOURCE] = edited.aligned
@@ -148,6 +151,7 @@ def run_baselines(
     videos = {name: method.frames(edited, latents, config.recipe, context) for name, method in config.baselines.items()}
     if config.compare is not None:
         phase = "both" if config.phase == "direct" else config.phase
-        compared = run_recipe(phase, replace(edited, unedited=None), geometry, config.compare, config, context)
-        videos[f"recipe_{config.compare.recipe}"] = compared.last.frames
+        recipe = replace(config.compare, residual_motion=False) if config.metrics.same_motion_step else config.compare
+        compared = run_recipe(phase, replace(edited, unedited=None), geometry, recipe, config, context)
+        videos[f"recipe_{recipe.recipe}"] = compared.last.frames
     return videos
