@@ -23,6 +23,7 @@ def measure(context: Context, evaluator: Evaluator, frames: Frames, name: str) -
     """Like :meth:`Evaluator.measure`. Each video is cached separately, so a sweep's jobs share it."""
     depends = {key: getattr(evaluator, key) for key in ("direct", "source", "neighbours", "distant", "flow_size")}
     depends |= context.family.cache_key("measuring_flow", "second_flow", "perceptual")
+    depends["flows"] = len(evaluator.flows)  # validation leaves out the second flow
 
     def make(_: Path) -> dict[str, Any]:
         return asdict(evaluator.measure(frames, name))
