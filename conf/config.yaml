@@ -4,7 +4,6 @@
 # python train.py -m lambda_r=20,2000 alpha=0.01,0.12     a sweep
 defaults:
   - _self_
-  - clip: demo
   # This comes before recipe, because a recipe may select it.
   - stitch: detail
   - recipe: tempcons
@@ -16,6 +15,8 @@ defaults:
   # This comes before edit, because the edit selects the weights of the Latent Transformer baseline.
   - baselines: []
   - edit: eyeglasses
+  # This comes after edit, because the clip of a study may select its edit.
+  - clip: demo
   # This comes after the groups that a family may override.
   - family: mobile
   - flow: null
