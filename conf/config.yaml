@@ -1,7 +1,7 @@
 # python train.py edit=beard                              in-domain: edits the latent codes
 # python train.py edit=nada_sketch phase=both             out-of-domain: a fine-tuned generator applies the style
 # python train.py clip.path=talk.mp4 edit=beard           your own clip
-# python train.py -m lambda_r=20,2000 alpha=0.01,0.12     a sweep
+# python train.py -m lambda_r=50,200,800 alpha=0.01,0.12  a sweep
 defaults:
   - _self_
   # This comes before recipe, because a recipe may select it.

@@ -14,6 +14,7 @@ from tempcons.video.clip import DEMO
 Row = dict[str, Any]
 Command = Sequence[str]  # Python's arguments
 ORIGIN = ["job", "commit", "machine"]  # the first columns of every raw row
+QUIET = "logger.wandb=disabled", "metrics.every_epochs=0"  # curves would take time, and change no result
 
 
 @dataclass(frozen=True)
@@ -34,10 +35,9 @@ class Options:
         return [setting("output.root", root), setting("output.cache", self.cache)]
 
     def run(self, clip: str, root: Path, *settings: str) -> list[str]:
-        """Return the command of a run or sweep on a whole clip. It logs no curves, which would take time."""
-        quiet = "logger.wandb=disabled", "metrics.every_epochs=0"
+        """Return the command of a run or sweep on a whole clip."""
         source = [] if clip == DEMO else [setting("clip.path", self.clip(clip))]
-        return ["train.py", *settings, *source, *self.folders(root), *quiet]
+        return ["train.py", *settings, *source, *self.folders(root), *QUIET]
 
 
 @dataclass(frozen=True)

@@ -305,10 +305,16 @@ def test_controls_do_not_change_the_result(base):
 def test_other_recipes_and_methods_are_measured_too(base):
     others = ("compare=paper", "baselines=[wplus,dvp]", "baselines.dvp.epochs=1", "baselines.dvp.width=2")
     quick = ("compare.phase1.epochs=1", "compare.phase2.epochs=1")
-    metrics = read(base.run("others", "phase=both", "metrics.controls=true", *others, *quick), "metrics.json")
+    settings = ("phase=both", "metrics.controls=true", *others, *quick)
+    metrics = read(base.run("others", *settings), "metrics.json")
     assert {"direct", "phase1", "phase2", "recipe_paper", "wplus", "dvp"} <= set(metrics)
     assert set(metrics["controls"]) == {"smoothed_codes", "flow_warped_mean", "warp_alone", "source_alone"}
     assert metrics["controls"]["warp_alone"]["distance"] > 0
+
+    moved = read(base.run("same_step", *settings, "metrics.same_motion_step=true"), "metrics.json")
+    videos = ("direct", "phase2", "moved", "recipe_paper", "wplus", "dvp")
+    changed = [name for name in videos if moved[name]["lpips"] != metrics[name]["lpips"]]
+    assert changed == ["recipe_paper", "wplus", "dvp"]
 
 
 def test_the_command_line_runs_the_pipeline_and_logs_offline(base, tmp_path, capsys):

@@ -1,5 +1,5 @@
 # @package _global_
-# The paper as it is written, without our additions or a family's calibration. It is meant for family=ffhq.
+# The paper as it is written, without our additions or a family's calibration, on any family's networks.
 # It keeps fixed_anchor, without which phase 1 can erase the face. docs/method.md lists what else differs.
 defaults:
   - paper

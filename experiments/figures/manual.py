@@ -2,24 +2,21 @@
 
 from pathlib import Path
 
-import pandas as pd
-
 from experiments.benchmarks import tables as benchmarks
 from experiments.figures.defaults import format_defaults
 from experiments.figures.pages import with_origin
 from experiments.figures.raw import read_rows
 from experiments.folders import ROOT
-from experiments.paper import tables as paper
+from experiments.paper import study, tables as paper
 
 PAGES = ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))
-TABLES = {table.name: table for table in (*paper.TABLES, *benchmarks.TABLES)}
+TABLES = {table.name: table for table in (study.TABLE, *paper.TABLES, *benchmarks.TABLES)}
 SHOWN = [name for name, table in TABLES.items() if table.in_manual]
 
 
 def format_blocks(raw: Path) -> dict[str, str]:
     """Return the contents of the pages' blocks by name, given the folder of the raw files."""
-    both_domains = [read_rows(raw / f"{name}.csv") for name in ("table1", "table2")]
-    headline = paper.headline(pd.concat(both_domains, ignore_index=True))
+    headline = study.headline(read_rows(raw / f"{study.NAME}.csv"))
     return {name: format_table(raw, name) for name in SHOWN} | {"headline": headline, "defaults": format_defaults()}
 
 

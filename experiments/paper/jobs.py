@@ -38,7 +38,7 @@ EDITS = {"table1": OUT_OF_DOMAIN, "table2": IN_DOMAIN, "table3": OUT_OF_DOMAIN |
 AS_WRITTEN = "recipe=paper_literal", "flow=raft_small", "inversion=paper", "phase=both"
 AS_WRITTEN_SUFFIX = "-as_written"  # of the names of those jobs
 SEEDS = range(3)
-# The clip of each edit in the table of the default inversion. The recipe was tuned on the first three.
+# The clip of each edit in the table of the delivered videos. The recipe was tuned on the first three.
 CASES = {
     "nada_sketch": DEMO,
     "nada_zombie": "ravdess_sad",
@@ -50,7 +50,7 @@ FARNEBACK = "family.second_flow={_target_:tempcons.FarnebackFlow}"
 WITH_CONTROLS = "metrics=all", "metrics.controls=true", FARNEBACK
 SEPARATELY = "inversion=encoder", "phase=both"  # as in the paper, each frame is inverted by itself
 SKETCH = "edit=nada_sketch", "phase=both"  # the README's first command
-TRADE_OFF, GRID = "lambda_r_alpha", ("inversion=pti", "lambda_r=20,2000", "alpha=0.01,0.12", "seed=0,1,2")
+TRADE_OFF, GRID = "lambda_r_alpha", ("inversion=pti", "lambda_r=50,200,800", "alpha=0.01,0.12", "seed=0,1,2")
 # The title and the settings of each change to our recipe.
 PARTS = {
     "all": ("the whole recipe",),

@@ -172,17 +172,26 @@ def cases_table(rows: pd.DataFrame) -> str:
     rows = with_changes(rows)
     measured = [name for name in METHODS if name in set(rows.method)]
     methods = {METHODS[name]: median_cells(rows[rows.method == name]) for name in measured}
-    edits = {f"`{edit}`, `{clip}`": runs for (edit, clip), runs in rows.groupby(["edit", "clip"])}
-    results = {name: brief(median_cells(runs[runs.is_result])) for name, runs in edits.items()}
+    results = {name: brief(median_cells(runs[runs.is_result])) for name, runs in by_edit(rows).items()}
     tables = [markdown(f"median of {rows.job.nunique()} runs", methods), markdown("tempcons, by edit", results)]
     if (rows.phase == "full").all():
-        scores = pd.DataFrame({name: rows[f"delivered_{name}"] for name in (*FLICKER, *OTHERS)})
-        videos = {
-            name: delivered_cells(*(scores.loc[runs.index[kind]] for kind in (runs.method == "direct", runs.is_result)))
-            for name, runs in edits.items()
-        }
-        tables.append(markdown("delivered video", videos))
+        tables.append(delivered_table(rows))
     return "\n\n".join(tables)
+
+
+def by_edit(rows: pd.DataFrame) -> dict[str, pd.DataFrame]:
+    """Return the rows of each edit and clip, by their title."""
+    return {f"`{edit}`, `{clip}`": runs for (edit, clip), runs in rows.groupby(["edit", "clip"])}
+
+
+def delivered_table(rows: pd.DataFrame) -> str:
+    """Format the scores of each edit's delivered video."""
+    scores = pd.DataFrame({name: rows[f"delivered_{name}"] for name in (*FLICKER, *OTHERS)})
+    videos = {
+        name: delivered_cells(*(scores.loc[runs.index[kind]] for kind in (runs.method == "direct", runs.is_result)))
+        for name, runs in by_edit(rows).items()
+    }
+    return markdown("delivered video", videos)
 
 
 def parts_table(rows: pd.DataFrame) -> str:
@@ -219,16 +228,6 @@ def trade_off_table(rows: pd.DataFrame) -> str:
     return markdown(f"seeds: {rows.seed.nunique()}", cells)
 
 
-def headline(rows: pd.DataFrame) -> str:
-    """Format the README's summary, given the rows of Tables 1 and 2."""
-    if rows.empty:
-        return "Not measured."
-    rows = compared_rows(rows)
-    means = {COMPARED[method]: brief(mean_cells(rows[rows.method == method])) for method in complete_methods(rows)}
-    del means[COMPARED["direct"]]
-    return markdown(f"mean of {rows.edit.nunique()} edits", means)
-
-
 def command(*settings: str) -> str:
     """Return a sweep's command, as a user would type it."""
     return f"python train.py -m {' '.join(settings)} clip.path=CLIP"
@@ -256,7 +255,7 @@ ON_REQUEST = (
 )
 TABLES = (
     Table("sweep", jobs.trade_off_jobs, trade_off_table, " ".join(["python train.py -m", *jobs.SKETCH, *jobs.GRID])),
-    of_cases("edits", jobs.CASES, *jobs.WITH_CONTROLS),
+    replace(of_cases("edits", jobs.CASES, "metrics=all"), format=delivered_table),
     of_paper("table1", jobs.compared_jobs, partial(edits_table, "1")),
     of_paper("table2", jobs.compared_jobs, partial(edits_table, "2")),
     Table("flow", jobs.flow_jobs, flow_table, f"python train.py -m SETTINGS {shlex.join(jobs.ALONG_RAFT)}"),

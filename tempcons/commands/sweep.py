@@ -12,15 +12,26 @@ from tempcons.base.settings.cli import report_errors
 from tempcons.commands import new_parser
 from tempcons.run.sweep.clips import describe_earlier_clips
 from tempcons.run.sweep.folders import is_sweep
+from tempcons.run.sweep.methods import summarise_methods
 from tempcons.run.sweep.results import command_line, count_states, describe_skipped, metrics_of, read_jobs
 from tempcons.run.sweep.study import Study, read_study
 from tempcons.run.sweep.summary import summarise, summary_text
-from tempcons.run.sweep.tables import FORMATS, MARKUPS, jobs_table, on_common_clips, paper_table, to_csv, to_text
+from tempcons.run.sweep.tables import (
+    FORMATS,
+    MARKUPS,
+    jobs_table,
+    methods_table,
+    on_common_clips,
+    paper_table,
+    to_csv,
+    to_text,
+)
 
 DESCRIPTION = """Read a sweep, or create its dashboard. DIR may also be a folder of single runs, or several runs.
 
 status DIR        which jobs are done, failed, skipped or missing
 table DIR         settings and metrics, averaged over the clips and seeds; --format csv has a row for each job
+                  with --methods, the result against its baselines and controls, clip by clip
 paper DIR         each method's results for each edit; with --table, next to the paper's published numbers
 plot DIR          write DIR/NAME.png: the metrics over the swept settings
 report DIR        write DIR/report.html: table, plots and videos of all jobs
@@ -35,6 +46,7 @@ def main(arguments: Sequence[str]) -> None:
     parser.add_argument("--format", default="md", choices=FORMATS, help="output format of table and paper")
     parser.add_argument("--out", type=Path, metavar="FOLDER", help="write the plot, or a table in all formats, here")
     parser.add_argument("--table", choices=("1", "2", "3"), help="number of the paper's table")
+    parser.add_argument("--methods", action="store_true", help="compare the methods that each job has measured")
     parser.add_argument("--each-clip", action="store_true", help="give each clip its own rows in the table")
     parser.add_argument("--all-clips", action="store_true", help="add the clips that only earlier commands had")
     parser.add_argument("--columns", type=_names, metavar="A,B", help="the table's columns, such as e_warp,lpips")
@@ -44,8 +56,8 @@ def main(arguments: Sequence[str]) -> None:
     if "dashboard" not in arguments[:1]:  # a group may have the name of an old action, such as "pareto"
         arguments = [old_names.SWEEP.get(argument, argument) for argument in arguments]
     options = parser.parse_intermixed_args(arguments)
-    if (options.each_clip or options.columns) and options.command != "table":
-        parser.error(f"--each-clip and --columns belong to table; leave them out of {options.command}")
+    if (options.methods or options.each_clip or options.columns) and options.command != "table":
+        parser.error(f"--methods, --each-clip and --columns belong to table; leave them out of {options.command}")
     if options.columns and options.format == "csv":
         parser.error("a CSV file has all columns; leave --columns out")
     with report_errors():
@@ -97,8 +109,9 @@ def read_folders(folders: list[str], options: argparse.Namespace) -> None:
 
 def format_summary(study: Study, options: argparse.Namespace) -> dict[str, str]:
     """Return the output of ``table`` in each format."""
-    table = jobs_table(study.jobs, metrics_of(study))
-    sections = summarise(table, study, options.each_clip, options.columns)
+    make_table, make_sections = (methods_table, summarise_methods) if options.methods else (jobs_table, summarise)
+    table = make_table(study.jobs, metrics_of(study))
+    sections = make_sections(table, study, options.each_clip, options.columns)
     command = command_line(options.targets)
     return {kind: summary_text(sections, kind, command) for kind in MARKUPS} | {"csv": to_csv(table)}
 

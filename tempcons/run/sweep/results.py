@@ -14,7 +14,7 @@ from tempcons.base.settings.help import program
 from tempcons.base.settings.old_names import OUT_OF_DOMAIN_KINDS
 from tempcons.base.settings.quoting import CLIP
 from tempcons.base.settings.saved_run import SWEEP_FILE, read_saved_settings
-from tempcons.consistency.stage_names import COMPARISONS, MOVED, STAGES, compared_videos
+from tempcons.consistency.stage_names import COMPARISONS, CONTROLS, MOVED, SOURCE, STAGES, compared_videos
 from tempcons.errors import InputError
 from tempcons.networks.training.logger_settings import CURVES_FILE
 from tempcons.run.record import used_settings
@@ -34,6 +34,7 @@ RECONSTRUCTION = ["reconstruction_psnr", "reconstruction_lpips"]
 METRIC_COLUMNS += [*RECONSTRUCTION, "reconstruction_is_poor"]
 CHANGES = {"change": "e_warp", "change_lai2018": "e_warp_lai2018"}  # relative changes from the direct edit
 PERCENTAGES = [*CHANGES, *GAINS]
+MOTION_STEP = "has_motion_step"  # the column that tells which methods can be compared
 # Swept settings that tables average over, or have a column for.
 SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed"]
 
@@ -115,7 +116,8 @@ def read_metrics(folder: Folders, experiment: str | None = None, *, all_clips: b
 
     Returns:
         ``job``, ``edit``, ``domain``, ``phase``, ``clip``, ``seed`` and ``settings`` (the other swept settings);
-        ``method`` (a key of metrics.json) and ``is_result``, true for the run's final video; ``METRIC_COLUMNS``.
+        ``method`` (a key of metrics.json) and ``is_result``, true for the run's final video; ``METRIC_COLUMNS``;
+        and ``has_motion_step``.
 
     Raises:
         InputError: no jobs in ``folder``, or nothing finished.
@@ -183,7 +185,21 @@ def job_rows(study: Study, job: str, settings: str) -> Iterator[dict[str, Any]]:
             }
             if name == MOVED:  # without a motion step, ``change`` already compares like with like
                 measured |= gains_of_phases(methods)
+            measured[MOTION_STEP] = has_motion_step(name, MOVED in methods, config)
             yield {**job_info, "method": name, "is_result": name == result, **measured}
+
+
+def has_motion_step(method: str, result_has_it: bool, config: DictConfig) -> bool:
+    """Return whether one of a job's methods has the motion step."""
+
+    def setting(name: str) -> Any:
+        return OmegaConf.select(config, name, throw_on_resolution_failure=False)
+
+    if method in (*STAGES, SOURCE):
+        return method == MOVED
+    if method in CONTROLS or setting("metrics.same_motion_step"):
+        return result_has_it
+    return method == f"recipe_{setting('compare.recipe')}" and bool(setting("compare.residual_motion"))
 
 
 def gains_of_phases(methods: dict[str, Any]) -> dict[str, float]:

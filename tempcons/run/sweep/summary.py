@@ -130,9 +130,7 @@ def compared_sections(variants: list[Variant], labels: pd.DataFrame, table: pd.D
 
 def warnings_on_rows(table: pd.DataFrame, variants: list[Variant]) -> list[str]:
     """Return what a reader must know before comparing the rows."""
-    warnings = describe_missing_effects(table)
-    if poor := int(table.reconstruction_is_poor.sum()):
-        warnings.append(f"The reconstruction is poor in {poor} of {len(table)} jobs, which may show another person.")
+    warnings = describe_missing_effects(table) + describe_poor_reconstructions(table)
     if names := [name for name in FRAMES if len({variant.settings.get(name) for variant in variants}) > 1]:
         warnings.append(OTHER_FRAMES.format(names=" or ".join(names)))
     if VERSION in table:
@@ -140,6 +138,13 @@ def warnings_on_rows(table: pd.DataFrame, variants: list[Variant]) -> list[str]:
     if has_spread(variants) and len({frozenset(variant.metrics.index) for variant in variants}) > 1:
         warnings.append(UNEQUAL_SEEDS)
     return warnings
+
+
+def describe_poor_reconstructions(table: pd.DataFrame) -> list[str]:
+    """Return a sentence that counts the jobs whose reconstruction is poor, if there are any."""
+    poor = int(table.reconstruction_is_poor.sum())
+    text = f"The reconstruction is poor in {poor} of {len(table)} jobs, which may show another person."
+    return [text] if poor else []
 
 
 def warnings_on_clips(table: pd.DataFrame, jobs: pd.DataFrame, variants: list[Variant], shown: list[str]) -> list[str]:

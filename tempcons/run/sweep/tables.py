@@ -16,7 +16,7 @@ from tempcons.consistency.stage_names import CONTROLS
 from tempcons.errors import InputError
 from tempcons.run.metrics.table import decimals_for
 from tempcons.run.sweep.clips import clip_columns, common_clips, describe_left_out
-from tempcons.run.sweep.results import GAINS, METRIC_COLUMNS, PERCENTAGES, RECONSTRUCTION
+from tempcons.run.sweep.results import GAINS, METRIC_COLUMNS, MOTION_STEP, PERCENTAGES, RECONSTRUCTION
 
 PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
 DOMAINS = {"1": "out", "2": "in"}
@@ -44,6 +44,12 @@ def jobs_table(jobs: pd.DataFrame, metrics: pd.DataFrame) -> pd.DataFrame:
     if "seed" in table:  # an earlier command in the same folder may have left it at its default
         table["seed"] = results.seed.astype(str)
     return table.reset_index()
+
+
+def methods_table(jobs: pd.DataFrame, metrics: pd.DataFrame) -> pd.DataFrame:
+    """Like :func:`jobs_table`, with a row for each method of each job."""
+    settings = jobs_table(jobs, metrics).drop(columns=METRIC_COLUMNS)
+    return settings.merge(metrics[["job", "method", MOTION_STEP, *METRIC_COLUMNS]], on="job")
 
 
 def paper_table(metrics: pd.DataFrame, number: str | None = None) -> pd.DataFrame:

@@ -97,13 +97,16 @@ def test_the_last_line_after_the_crops_makes_the_whole_video(quick, tmp_path, ca
 
 
 def test_a_styles_curves_and_last_screen_show_the_result_after_the_motion_step(quick, tmp_path, capsys):
-    ended = train([*quick, "edit=nada_zombie", "phase1.steps=1", "phase2.steps=2", "min_sharpness=0"], capsys, tmp_path)
+    settings = ["edit=nada_zombie", "phase1.steps=1", "phase2.steps=2", "min_sharpness=0"]
+    second_flow = "family.second_flow={_target_:tempcons.FarnebackFlow}"
+    ended = train([*quick, *settings, second_flow], capsys, tmp_path)
     folder = tmp_path / "outputs" / "latest"
     last = pd.read_csv(folder / "curves.csv").iloc[-1]
     summary = read_run(folder).summary
     assert last["val/after_refit"] == 1
     for name in ("e_warp", "e_warp_lai2018", "lpips", "sharpness"):  # this clip is so short that all pairs are sampled
         assert last[f"val/{name}"] == pytest.approx(summary[name], rel=1e-4)
+    assert metrics_of(folder)["moved"]["second_flow"], "the table must not reuse the validation, which lacks this flow"
     shown = dict(re.findall(r"^(\w.*?)  +(\d+\.\d\d)  ", ended.out, re.MULTILINE))
     videos = ("source_alone", "direct", "phase1", "phase2", "warp_alone", "moved")
     errors = {video: summary[f"{video}/e_warp"] for video in videos}
@@ -111,8 +114,8 @@ def test_a_styles_curves_and_last_screen_show_the_result_after_the_motion_step(q
     assert "direct edit (inversion: encoder)" in shown
     gains = [100 * (1 - errors["phase2"] / errors["direct"]), 100 * (1 - errors["moved"] / errors["warp_alone"])]
     assert [summary[f"{name}_motion/e_warp_reduction"] for name in ("before", "with")] == pytest.approx(gains)
-    total = summary["e_warp_reduction"]
-    assert [-int(percent) for percent in re.findall(r"by (\S+)%", ended.out)] == list(map(round, [*gains, total]))
+    [(verb, percent)] = re.findall(r"(\w+) E_warp by (\d+)%", ended.out)
+    assert (verb, int(percent)) == ("lower" if gains[1] > 0 else "raise", abs(round(gains[1])))
     html = (folder / "report.html").read_text(encoding="utf-8")
     assert "with the motion step on both sides" in html
     assert html.count('aria-label="val/') == 4
