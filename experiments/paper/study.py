@@ -16,9 +16,10 @@ from tempcons.run.sweep.results import METRIC_COLUMNS, MOTION_STEP, RECONSTRUCTI
 from tempcons.run.sweep.study import read_study
 from tempcons.run.sweep.tables import methods_table
 
-NAME = "people"
+NAME = "twenty_people"
+FOLDER = "people"  # of its files in conf/clip, and of its clips in data
 SETTINGS = "-m", f"experiment={NAME}", "hydra/launcher=joblib"
-CLIPS = ROOT / "data" / NAME  # where the experiment reads them
+CLIPS = ROOT / "data" / FOLDER
 KEYS = ["clip", "residual_motion", "method", MOTION_STEP]
 HEADINGS = {"e_warp": "E_warp", "e_warp_2": "E_warp, Farneback", "e_warp_lai2018": "E_lai", "e_long": "E_long"}
 HEADINGS |= {"lpips": "LPIPS", "sharpness": "sharpness", "followed": "followed", "blinks": "blinks"}
@@ -43,7 +44,7 @@ def study_jobs(options: Options) -> Iterator[Job]:
     """The whole study as one job, which gets all cores."""
 
     def commands(folder: Path) -> list[Command]:
-        for path in (CONF / "clip" / NAME).glob("*.yaml"):
+        for path in (CONF / "clip" / FOLDER).glob("*.yaml"):
             find_clip(CLIPS, path.stem)  # a missing clip is reported before hours of work
         return [["train.py", *SETTINGS, *options.folders(folder), *QUIET]]
 
@@ -55,7 +56,7 @@ def study_rows(sweep: Path) -> list[Row]:
     study = read_study(sweep)
     metrics = metrics_of(study)
     table = methods_table(study.jobs, metrics)
-    table["clip"] = table["clip"].str.removeprefix(f"{NAME}/")
+    table["clip"] = table["clip"].str.removeprefix(f"{FOLDER}/")
     table["edit"] = table.job.map(metrics.groupby("job").edit.first())
     return table[["edit", *KEYS, *METRICS, *RECONSTRUCTION]].to_dict("records")
 

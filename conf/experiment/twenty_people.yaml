@@ -1,7 +1,7 @@
 # @package _global_
 # The study in README: our recipe, the controls, the paper's recipe and Deep Video Prior on twenty people.
-#   python train.py -m experiment=people hydra/launcher=joblib
-#   tempcons sweep table outputs/sweeps/people --methods
+#   python train.py -m experiment=twenty_people hydra/launcher=joblib
+#   tempcons sweep table outputs/sweeps/twenty_people --methods
 # The clips belong in data/people, and experiments/README.md says where to get them.
 # Their files in conf/clip/people were written before any result, by two rules:
 # - The clips take the paper's ten edits in turn, both in alphabetical order.
@@ -18,7 +18,7 @@ metrics:
   controls: true
   same_motion_step: true
 sweep:
-  name: people
+  name: twenty_people
 hydra:
   sweeper:
     params:
