@@ -7,6 +7,7 @@ from dataclasses import replace
 import pandas as pd
 import pytest
 import torch
+import yaml
 
 from experiments.benchmarks.quality import PAIRS, read_pairs
 from experiments.benchmarks.tables import HELD_OUT
@@ -14,11 +15,12 @@ from experiments.figures.manual import PAGES, TABLES, format_blocks
 from experiments.figures.measure import Measurement
 from experiments.figures.pages import BLOCK, fill_pages
 from experiments.figures.raw import RAW, measured_commit, read_rows
-from experiments.paper import jobs
+from experiments.paper import jobs, study
 from experiments.paper.bfloat16 import RoundedProducts
-from experiments.paper.tables import COMPARED, LITERAL, error_cell, headline, with_changes, with_shared_start
+from experiments.paper.tables import COMPARED, LITERAL, error_cell, with_changes, with_shared_start
 from experiments.table import Job, Options, Table, markdown
 from tempcons.api import compose
+from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.errors import InputError
 
@@ -153,13 +155,25 @@ def test_the_papers_changes_stand_beside_those_of_its_methods():
     assert lines[6] == "| our phases | -50 % | 0.100 | - | - |"
 
 
-def test_the_headline_weights_all_edits_equally_and_leaves_out_a_method_that_one_lacks():
-    calm = rows_of_edit("a", 1e-4, 9e-5, as_written=[1e-4, 5e-5])
-    flickering = rows_of_edit("b", 1e-3, 5e-4).assign(lpips=0.3, blinks=0.5)
-    lines = headline(pd.concat([calm, flickering], ignore_index=True)).splitlines()
-    assert lines[0] == "| mean of 2 edits | E_warp | LPIPS | blinks |"
-    assert lines[2] == "| Deep Video Prior | -30 % | 0.200 | 0.50 |"
-    assert lines[3].startswith("| `recipe=paper` |")
+def test_the_studys_clips_take_the_papers_ten_edits_in_turn_with_one_anchor_and_motion_step():
+    names = sorted(path.stem for path in (CONF / "clip" / study.FOLDER).glob("*.yaml"))
+    grid = yaml.safe_load((CONF / "experiment" / f"{study.NAME}.yaml").read_bytes())["hydra"]["sweeper"]["params"]
+    assert grid["clip"].split(", ") == [f"{study.FOLDER}/{name}" for name in names]
+    configs = [compose(f"experiment={study.NAME}", f"clip={study.FOLDER}/{name}") for name in names]
+    assert [config.edit.name for config in configs] == 2 * sorted(jobs.EDITS["table3"])
+    for name, config in zip(names, configs, strict=True):
+        assert (config.clip.path, config.clip.num_frames) == (f"data/{study.FOLDER}/{name}.mp4", 32)
+        assert config.domain == ("out" if config.edit.name in jobs.OUT_OF_DOMAIN else "in")
+        assert config.compare.typical_anchor == config.recipe.typical_anchor
+        assert config.metrics.same_motion_step
+
+
+def test_the_headline_compares_with_the_warped_direct_edit_and_weights_all_clips_equally():
+    methods = ["direct", *study.IN_README]
+    errors = {"calm": [9, 1, 0.9, 0.9, 0.9, 0.9], "flickering": [9, 10, 4, 4, 4, 5]}
+    rows = pd.concat(pd.DataFrame({"clip": clip, "method": methods, "e_warp": errors[clip]}) for clip in errors)
+    rows = rows.assign(residual_motion=True, has_motion_step=rows.method != "direct")
+    assert study.headline(rows).splitlines()[-1].startswith("| **tempcons** | -30 ± 28 % |")
 
 
 def test_each_seed_has_its_own_direct_edit_which_all_its_jobs_must_share():

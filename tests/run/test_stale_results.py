@@ -40,6 +40,7 @@ SOLVED = f"{CALM} mapper_init=solved"
 BOTH = f"{IN_DOMAIN} phase=both residual_motion=0"
 PHASE2 = f"{IN_DOMAIN} phase=generator residual_motion=0"
 FADING = f"{IN_DOMAIN} edit.from=0s"
+WITH_BASELINE = f"{STYLE} phase=latent baselines=[dvp] baselines.dvp.epochs=1 baselines.dvp.width=2"
 TRACKED = f"{STYLE} clip.path=face.mp4 align.landmarks_path=null draft=true"
 WITH_GAP = f"{STYLE} align.landmarks_path=gap.npy align.on_missing=keep_original draft=true"
 
@@ -122,6 +123,7 @@ GROUPS = [
     *separately(STYLE, "stitch", "residual_motion=false stitch.recolour=false draft=true"),
     Group(FADING, "stitch", "stitch.mode=poisson stitch.region=head stitch.feather=0.3"),
     Group(CALM, "controls", "metrics.controls=true"),
+    Group(WITH_BASELINE, "motion", "metrics.same_motion_step=true"),
     Group(INVERSION, "metrics", "family.second_flow={kind:dis}"),
     *separately(STYLE, "full_frames", "edit.from=0.04s edit.to=0.06s"),
     Group(FADING, "full_frames", "edit.fade=0"),
