@@ -16,8 +16,17 @@ SHOWN = [name for name, table in TABLES.items() if table.in_manual]
 
 def format_blocks(raw: Path) -> dict[str, str]:
     """Return the contents of the pages' blocks by name, given the folder of the raw files."""
-    headline = study.headline(read_rows(raw / f"{study.NAME}.csv"))
-    return {name: format_table(raw, name) for name in SHOWN} | {"headline": headline, "defaults": format_defaults()}
+    tables = {name: format_table(raw, name) for name in SHOWN}
+    return tables | {"headline": format_headline(raw), "defaults": format_defaults()}
+
+
+def format_headline(raw: Path) -> str:
+    """Format README's table with its command and commit, given the folder of the raw files."""
+    rows = read_rows(raw / f"{study.NAME}.csv")
+    if rows.empty:
+        return "Not measured."
+    commits = " and ".join(rows.commit.unique())
+    return f"{study.headline(rows)}\n\n<sub>`{study.TABLE.command}`; commit {commits}</sub>"
 
 
 def format_table(raw: Path, name: str) -> str:

@@ -32,7 +32,7 @@ OTHERS = {
 WITH_MOTION = {WARP: "direct edit", **OTHERS, MOVED: "**tempcons**"}
 WITHOUT_MOTION = {"direct": "direct edit", **OTHERS, "phase1": "our phase 1", "phase2": "**our phases**"}
 IN_README = {
-    WARP: "the edit as it is",
+    WARP: "the edit, not steadied",
     "smoothed_codes": "latent codes smoothed over time",
     "dvp": "Deep Video Prior",
     "recipe_paper": "the paper's recipe",
@@ -103,8 +103,6 @@ def study_tables(rows: pd.DataFrame) -> str:
 
 def headline(rows: pd.DataFrame) -> str:
     """Format README's table."""
-    if rows.empty:
-        return "Not measured."
     moved = comparison_of(rows, has_motion_step=True)
     cells = means(moved, IN_README, ["e_warp", "e_long", "lpips", "sharpness", "blinks"])
     return markdown(f"{rows['clip'].nunique()} people", cells)

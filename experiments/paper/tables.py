@@ -31,16 +31,13 @@ METHODS = {
     "phase2": "after phase 2",
     MOVED: "**tempcons**",
 }
-# The rows of Tables 1 and 2. The first five have no motion step, and the others all have it.
+# The rows of Tables 1 and 2. As in the paper, none has the motion step.
 COMPARED = {
     "direct": "direct edit",
     "dvp": "Deep Video Prior",
     LITERAL: "the paper as written",
     "recipe_paper": "`recipe=paper`",
     "phase2": "our phases",
-    WARP: "direct edit + motion step",
-    "smoothed_codes": "control: smoothed codes + motion step",
-    MOVED: "**tempcons**: our phases + motion step",
 }
 PUBLISHED_AS = {"dvp": "dvp", LITERAL: "ours", "recipe_paper": "ours"}  # the methods' names in the paper's tables
 DOMAINS = {"out": "out-of-domain", "in": "in-domain"}
@@ -141,7 +138,7 @@ def edits_table(number: str, rows: pd.DataFrame) -> str:
         means[COMPARED[method]] |= published_cells(number, "average", PUBLISHED_AS[method])
     edits = {}
     for (edit, clip), runs in rows.groupby(["edit", "clip"]):
-        cells = {METHODS[name]: error_and_distance(runs[runs.method == name]) for name in (*published, MOVED)}
+        cells = {COMPARED[name]: error_and_distance(runs[runs.method == name]) for name in (*published, "phase2")}
         edits[f"`{edit}`, `{clip}`"] = cells
     title = f"mean of {rows.edit.nunique()} edits"
     return f"{markdown(title, means)}\n\n{markdown('E_warp, LPIPS', edits)}"
