@@ -219,7 +219,7 @@ def trade_off_table(rows: pd.DataFrame) -> str:
     results = with_shared_start(rows).query("is_result")
     without_seed = results.settings.str.replace(r" ?seed=\d+", "", regex=True)
     cells = {}
-    for settings, runs in results.groupby(without_seed):
+    for settings, runs in results.groupby(without_seed, sort=False):
         distances = {name: spread(runs[name], 3) for name in ("code_distance", "drift")}
         cells[f"`{settings}`"] = brief(method_cells(runs)) | distances
     return markdown(f"seeds: {rows.seed.nunique()}", cells)
