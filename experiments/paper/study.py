@@ -11,7 +11,7 @@ from experiments.paper.tables import spread
 from experiments.table import QUIET, Command, Job, Options, Row, Table, markdown
 from tempcons.base.settings.folders import CONF
 from tempcons.consistency.stage_names import MOVED, WARP
-from tempcons.run.sweep.methods import ERRORS, METRICS, Comparison, compare_methods, format_wins
+from tempcons.run.sweep.methods import ERRORS, METRICS, MethodComparison, compare_methods, format_wins
 from tempcons.run.sweep.results import METRIC_COLUMNS, MOTION_STEP, RECONSTRUCTION, metrics_of
 from tempcons.run.sweep.study import read_study
 from tempcons.run.sweep.tables import methods_table
@@ -61,14 +61,14 @@ def study_rows(sweep: Path) -> list[Row]:
     return table[["edit", *KEYS, *METRICS, *RECONSTRUCTION]].to_dict("records")
 
 
-def comparison_of(rows: pd.DataFrame, has_motion_step: bool) -> Comparison:
+def comparison_of(rows: pd.DataFrame, has_motion_step: bool) -> MethodComparison:
     """Compare the methods of the raw rows with the motion step, or without it."""
     rows = rows[rows.residual_motion == has_motion_step]
     table = rows.reindex(columns=[*KEYS, *METRIC_COLUMNS]).assign(job=rows["clip"])
     return next(each for each in compare_methods(table) if each.has_motion_step == has_motion_step)
 
 
-def mean_cell(comparison: Comparison, method: str, metric: str) -> str:
+def mean_cell(comparison: MethodComparison, method: str, metric: str) -> str:
     """Format a method's mean and standard deviation over the clips. Warping errors are changes in percent."""
     values = comparison.methods[method].metrics[metric]
     if metric in ERRORS:
@@ -76,7 +76,7 @@ def mean_cell(comparison: Comparison, method: str, metric: str) -> str:
     return spread(values, 3 if metric == "lpips" else 2)
 
 
-def means(comparison: Comparison, titles: Mapping[str, str], metrics: list[str]) -> dict[str, Row]:
+def means(comparison: MethodComparison, titles: Mapping[str, str], metrics: list[str]) -> dict[str, Row]:
     """Return the cells of some methods by their titles."""
     return {
         title: {HEADINGS[metric]: mean_cell(comparison, method, metric) for metric in metrics}

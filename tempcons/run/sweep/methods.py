@@ -33,7 +33,7 @@ WINS = "A lower error or LPIPS is better. In the other columns, the value that i
 
 
 @dataclass(frozen=True, eq=False)
-class Comparison:
+class MethodComparison:
     """The methods of one combination of settings that all have the motion step, or all lack it."""
 
     settings: dict[str, str]
@@ -60,7 +60,7 @@ class Comparison:
         return costs[method] < costs[other]
 
 
-def compare_methods(table: pd.DataFrame, each_clip: bool = False) -> list[Comparison]:
+def compare_methods(table: pd.DataFrame, each_clip: bool = False) -> list[MethodComparison]:
     """Return the comparisons in a :func:`~tempcons.run.sweep.tables.methods_table`, first those with the motion step.
 
     Args:
@@ -82,7 +82,7 @@ def compare_methods(table: pd.DataFrame, each_clip: bool = False) -> list[Compar
         variants = {variant.settings["method"]: variant for variant in group_jobs(rows)}
         methods = {direct: variants[direct]} | variants
         incomplete = [name for name in counts.index if name not in complete]
-        comparisons.append(Comparison(settings, bool(has_motion_step), methods, rows, incomplete))
+        comparisons.append(MethodComparison(settings, bool(has_motion_step), methods, rows, incomplete))
     return comparisons
 
 
@@ -111,7 +111,7 @@ def summarise_methods(
     return with_columns(sections, columns)
 
 
-def _means(comparison: Comparison, warnings: list[str]) -> Section:
+def _means(comparison: MethodComparison, warnings: list[str]) -> Section:
     variants = list(comparison.methods.values())
     unit = variants[0].unit
     values = {f"{unit}s": [str(len(variant.metrics)) for variant in variants]}
@@ -126,7 +126,7 @@ def _means(comparison: Comparison, warnings: list[str]) -> Section:
     return Section(title, labels, pd.DataFrame(values), tuple(warnings), explanations)
 
 
-def _wins(comparison: Comparison, ours: str) -> Section:
+def _wins(comparison: MethodComparison, ours: str) -> Section:
     others = [name for name in comparison.methods if name != ours]
     values = {
         heading_of(metric): [format_wins(comparison.wins(ours, other, metric)) for other in others]
@@ -137,11 +137,11 @@ def _wins(comparison: Comparison, ours: str) -> Section:
 
 
 def format_wins(wins: pd.Series) -> str:
-    """Format the result of :meth:`Comparison.wins`, as in "17 of 20"."""
+    """Format the result of :meth:`MethodComparison.wins`, as in "17 of 20"."""
     return f"{wins.sum()} of {len(wins)}" if len(wins) else "-"
 
 
-def _warnings(comparison: Comparison, study: Study, each_clip: bool) -> list[str]:
+def _warnings(comparison: MethodComparison, study: Study, each_clip: bool) -> list[str]:
     """Return which methods and clips a comparison lacks, and in how many jobs the reconstruction is poor."""
     warnings = []
     if comparison.incomplete:
