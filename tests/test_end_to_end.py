@@ -163,7 +163,9 @@ def test_the_terminal_shows_a_line_for_each_stage_and_the_file_has_all(base, cap
         *("composite and encode", "metrics and report"),
     ]
     lines = ended.out.splitlines()
-    assert len(lines) < 45, ended.out
+    [gain] = (line for line in lines if line.startswith("The phases "))
+    assert "motion step" not in gain
+    assert len([line for line in lines if line != gain]) < 45, ended.out
     assert not any("[INFO]" in line for line in lines)
     assert "(2 steps in 1 epoch" in ended.out
     assert all(len(line) <= 100 for line in lines if str(base.folder) not in line)
