@@ -165,7 +165,8 @@ def test_the_terminal_shows_a_line_for_each_stage_and_the_file_has_all(base, cap
     lines = ended.out.splitlines()
     [gain] = (line for line in lines if line.startswith("The phases "))
     assert "motion step" not in gain
-    assert len([line for line in lines if line != gain]) < 45, ended.out
+    # The estimate of the time is printed only if an earlier run has left its durations.
+    assert len([line for line in lines if not line.startswith((gain, "this run takes"))]) < 45, ended.out
     assert not any("[INFO]" in line for line in lines)
     assert "(2 steps in 1 epoch" in ended.out
     assert all(len(line) <= 100 for line in lines if str(base.folder) not in line)
