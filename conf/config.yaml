@@ -49,7 +49,8 @@ excerpt_frames: 10
 # Write a quick preview of the whole video, without the phases. A later full run reuses its codes.
 draft: false
 # The motion step: after the phases, one warp gives the frames the motion of the source. A recipe may set this.
-residual_motion: true
+# With null, it runs unless the frames have their own detail, as after inversion=joint.
+residual_motion: null
 # The frame id of the anchor. With null, it is a typical frame of each scene, or for recipe=paper the middle frame.
 anchor: null
 # The most rendered frames that share an anchor. With null, each scene has one anchor, as in the paper.

@@ -1,7 +1,7 @@
 # The fewest steps that work. Their number doesn't depend on the length of the clip.
 # A budget holds the steps of the inversion and of recipe=tempcons. Change a value by its own name: phase2.steps=200.
 name: quick
-inversion: {codes_steps: 26, noise_steps: 48, rough_ratio: 3.5, mobile_pivotal_steps: 320}
+inversion: {codes_steps: 26, rough_ratio: 3.5, mobile_pivotal_steps: 320}
 thumbnails: true
 growth: 0.0  # a clip of more than 32 frames multiplies the phases' steps by (frames / 32) ** growth
 divide_steps: true  # several devices divide the phases' steps among them

@@ -1,7 +1,7 @@
 # More steps, on entire crops and without the low-resolution proxy. This budget is meant for a GPU.
 defaults: [standard, _self_]
 name: thorough
-inversion: {codes_steps: 120, noise_steps: 96, rough_ratio: 0.0, mobile_pivotal_steps: 1280}
+inversion: {codes_steps: 120, rough_ratio: 0.0, mobile_pivotal_steps: 1280}
 thumbnails: false
 in:
   phase2: {steps: 72}

@@ -4,6 +4,6 @@
 clip:
   num_frames: 6
 budget:
-  inversion: {codes_steps: 2, noise_steps: 3, projection_steps: 6, pivotal_steps: 16}
+  inversion: {codes_steps: 2, projection_steps: 6, pivotal_steps: 16}
 phase1: {epochs: 1, steps: 3}
 phase2: {epochs: 1, steps: 3}

@@ -21,7 +21,7 @@ tempcons:
   mapper_init: calm
   lambda_photo: 40.0
   phase1: {steps: "${budget.in.phase1.steps}", patch: "${budget.in.phase1.patch}"}
-  phase2: {steps: "${budget.in.phase2.steps}", patch: "${budget.in.phase2.patch}", kernel_lr: 0.02, noise_lr: null}
+  phase2: {steps: "${budget.in.phase2.steps}", patch: "${budget.in.phase2.patch}", kernel_lr: 0.02}
 # These values replace the ones above for a layer on the mesh, which averages its reference frames (docs/layers.md).
 mesh:
   tempcons:

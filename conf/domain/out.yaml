@@ -25,4 +25,3 @@ tempcons:
     steps: ${budget.out.phase2.steps}
     patch: ${budget.out.phase2.patch}
     kernel_lr: ${oc.select:family.recipes.tempcons.style_kernel_lr,0.012}  # with more, faint lines fade
-    noise_lr: 0.015

@@ -5,7 +5,7 @@
 # - a loss that keeps the detail;
 # - an MLP that reads the motion of the codes;
 # - the optimiser Muon for the generator's kernels;
-# - the motion step after the phases.
+# - the motion step after the phases, unless each frame has its own detail.
 # The values that depend on the domain are in conf/domain.
 # ${oc.select:NAME,VALUE} is the value NAME from the edit's or the family's file. If that file has none, it is VALUE.
 recipe: tempcons
@@ -55,7 +55,7 @@ mapper_levels: [coarse, medium, fine]  # for mapper=levels
 mapper_init: ${domain.tempcons.mapper_init}
 calm_lr_factor: 0.1  # at the calm codes, phase 1 trains at this times phase1.lr; with more, its steps add flicker
 thumbnails: ${budget.thumbnails}  # in-domain, phase 1 trains on the generator's low-resolution proxy
-residual_motion: true
+residual_motion: null
 # Devices that divide a phase's steps multiply its learning rates and weight decay by their number to this power.
 device_lr_power: 0.5
 # With a patch below 1, a step renders only one square of both frames. The four corners take turns, and every third step
@@ -75,9 +75,8 @@ phase2:
   epochs: 1
   schedule: cosine
   warm_up: 0.05
-  # The domain's two rates hold at an lr of 1.0e-3, and follow any other in proportion.
+  # The domain's rate holds at an lr of 1.0e-3, and follows any other in proportion.
   kernel_lr: ${in_proportion:${domain.tempcons.phase2.kernel_lr},${.lr},1.0e-3}
-  noise_lr: ${in_proportion:${domain.tempcons.phase2.noise_lr},${.lr},1.0e-3}
   steps: ${domain.tempcons.phase2.steps}
   growth: ${budget.growth}
   divide_steps: ${oc.select:budget.divide_steps,true}

@@ -10,7 +10,6 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.api import compose, setting
-from tempcons.editing.kept_noise import with_style_noise
 from tempcons.editing.styles.inverted import InvertedClip
 from tempcons.faces.openings import closed_eyes, lid_gaps
 from tempcons.networks.context import Context
@@ -44,4 +43,4 @@ def invert(path: Path, context: Context, is_closed: bool | None, *settings: str)
     person = invert_person(config, read_clip(config.clip, context.cache), context)
     gaps = lid_gaps(person.geometry.points)
     closed = closed_eyes(gaps) if is_closed is None else np.full(len(gaps), is_closed)
-    return InvertedClip(with_style_noise(person.latents, context.family), closed)
+    return InvertedClip(person.latents, closed)

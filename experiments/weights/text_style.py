@@ -173,7 +173,7 @@ def render_targets(
             images = {}
             for name, generator in generators.items():
                 if frames:
-                    generator.select_inverted(frames[number].noises, codes[[number]])
+                    generator.select_inverted(frames[number].generator, codes[[number]])
                 else:
                     generator.select(number)
                 images[name] = generator.render(codes[[number]])

@@ -65,7 +65,7 @@ def needed_weights(settings: Sequence[str]) -> list[str]:
     if not grid:
         return weights_of([])
     names = []
-    for job in expand_jobs(renew(grid, overrides)):
+    for job in expand_jobs(renew(grid)):
         needed = weights_of(job)
         if reason := "; ".join(filter(None, map(registry.why_unavailable, needed))):
             print(f"left out {' '.join(job)}: {reason}", file=sys.stderr)

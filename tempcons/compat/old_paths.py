@@ -182,17 +182,7 @@ RENAMED = {
     "editing.inversion.glasses": {"settle_glasses": "glasses_prior"},
     "editing.inversion.invert": {"find_codes": "cached_codes"},
     "editing.inversion.joint_codes": {"with_gradient_share": "scale_gradient"},
-    "editing.inversion.learned_noise": {
-        "learn_noise": "fit_noise",
-        "length_of": "length_factor",
-        "with_motion": "encode_motion",
-    },
     "editing.inversion.motion": {"kinds_of_motion": "motion_rank"},
-    "editing.kept_noise": {
-        "for_edit": "generator_for_edit",
-        "share_left": "noise_weight",
-        "with_less_noise": "attenuate_noise",
-    },
     "editing.load": {
         "from_bare_face": "editing.attributes.replace_attribute",
         "load_change": "compat.editing.load_change",
@@ -265,4 +255,4 @@ ADAPTED = {
     "training.latent_phase": ("phases.py", "LatentMLPPhase"),
 }
 # Removed modules, and the successor that the import error names.
-SUCCESSORS = {"compositing.styles.finish": "studio.example_styles.learn", "editing.teach": "editing.kept_noise"}
+SUCCESSORS = {"compositing.styles.finish": "studio.example_styles.learn", "editing.teach": "editing.kept_detail"}

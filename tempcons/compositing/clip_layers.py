@@ -12,6 +12,8 @@ from tempcons.video.buffer import FrameBuffer, full_window
 
 Blend = Callable[[np.ndarray, float], np.ndarray]
 """Maps a frame (H, W, 3) uint8 and an opacity in (0, 1] to the edited frame."""
+Background = Callable[[int, np.ndarray, float], np.ndarray]
+"""Edits the rest of the frame. It takes the frame id, followed by the arguments of a ``Blend``."""
 
 
 @dataclass(frozen=True)
@@ -40,8 +42,7 @@ class Replacement(Layer):
     key: str
     aligned: Aligned
     blends: Callable[[int], Iterator[Blend]]  # yields a blend for each aligned frame, starting at the given index
-    # Edits the rest of the frame. It takes the frame id, followed by the arguments of a ``Blend``.
-    background: Callable[[int, np.ndarray, float], np.ndarray] | None = None
+    background: Background | None = None
     _next: dict[int, Iterator[Blend]] = field(default_factory=dict, init=False)
 
     def cache_key(self) -> str:

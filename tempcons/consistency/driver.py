@@ -212,9 +212,9 @@ class Phases:
     @property
     def used_recipe(self) -> Recipe:
         """The recipe with the start and the motion step that are possible for this video."""
-        return possible_recipe(self.recipe, self.video.can_follow_source)
+        return possible_recipe(self.recipe, self.phase_input)
 
-    @property
+    @cached_property
     def phase_input(self) -> PhaseInput:
         """What the plans depend on, of the video and the networks."""
         video = self.video
@@ -226,7 +226,7 @@ class Phases:
             flow_size=self.networks.flow_size,
             has_proxy=self.networks.has_proxy(video.generator),
             has_kernels=tunes_kernels(video.generator, self.recipe, video.domain == "in"),
-            has_moving_noises=video.generator.has_moving_noises,
+            has_detail=video.generator.detail_weight is not None,
             mapper_levels=video.mapper_levels,
         )
 

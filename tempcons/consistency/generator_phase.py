@@ -63,8 +63,6 @@ class GeneratorTunePhase(ConsistencyPhase):
         self.original = generator.requires_grad_(False).eval()
         self.generator = copy.deepcopy(generator)
         self.generator.unfreeze(recipe.first_layer, last_tuned_layer(generator, recipe, in_domain))
-        # Weights act on all frames and positions alike. Noise maps let one part move while the rest is steadied.
-        self.noises = self.generator.unfreeze_moving_noises() if recipe.phase2.noise_lr else []
         self.sample_codes = sample_codes
         self.alpha_interp = alpha_interp
         self.seed = seed
@@ -104,7 +102,7 @@ class GeneratorTunePhase(ConsistencyPhase):
         """Compute L_r (Eq. 7) at a code W_r near one frame of each pair, alternating between the two frames."""
         rng = torch.Generator().manual_seed(self.seed * 1_000_003 + self.turn_of(self.global_step))
         evaluation = self.global_step // self.recipe.regularise_every
-        frame_codes = codes.chunk(2)[evaluation % 2]
+        frame_codes = self.generator.plain_codes(codes.chunk(2)[evaluation % 2])
         w_z = self.sample_codes(len(frame_codes), rng).to(frame_codes)
         w_r = nearby_codes(frame_codes, w_z, self.alpha_interp)
         window = patch.window(self.generator.size)
@@ -125,14 +123,14 @@ class GeneratorTunePhase(ConsistencyPhase):
         group = optimizer.param_groups[0]
         rate = self.recipe.weight_decay * self.recipe.lambda_r * group["lr"] / group["initial_lr"]
         if rate:
-            self.move_towards_original(1 - math.exp(-rate), with_noises=False)
+            self.move_towards_original(1 - math.exp(-rate))
 
     @torch.no_grad()
-    def move_towards_original(self, fraction: float, with_noises: bool = True) -> None:
+    def move_towards_original(self, fraction: float) -> None:
         """Undo a fraction, from 0 to 1, of the change of each tuned weight."""
         tuned = dict(self.generator.named_parameters())
         for name, original in self.original.named_parameters():
-            if tuned[name].requires_grad and (with_noises or not name.startswith("noises.")):
+            if tuned[name].requires_grad:
                 tuned[name].lerp_(original, fraction)
 
     @torch.no_grad()
@@ -144,7 +142,7 @@ class GeneratorTunePhase(ConsistencyPhase):
         if not any(parameter.requires_grad for parameter in self.generator.parameters()):
             hint = "lower first_layer or frozen_share, or set phase=latent"
             raise ConfigError("phase2", f"none of the generator's {self.generator.num_layers} layers is tuned", hint)
-        return self.build_optimiser(self.generator, self.noises)
+        return self.build_optimiser(self.generator)
 
 
 def last_tuned_layer(generator: ImageGenerator, recipe: Recipe, in_domain: bool) -> int | None:

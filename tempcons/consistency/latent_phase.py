@@ -3,6 +3,7 @@
 from typing import Any, Literal
 
 import torch
+import torch.nn.functional as F
 from torch import Tensor, nn
 
 from tempcons.base.warp import downscale
@@ -116,15 +117,19 @@ class LatentMLPPhase(ConsistencyPhase):
         """Render a patch of refined codes (B, ...), with gradients.
 
         With a proxy, the result is the direct edit plus the change that the code update causes in the proxy's images.
+        The frames' own detail follows the codes, and so cancels that change as far as it is kept.
         """
         if self.proxy is None:
             return self.generator.render_window(refined, *patch.window(self.generator.size))
-        for frame_id, code in zip(frame_ids, codes, strict=True):
+        for frame_id, code in zip(frame_ids, self.generator.plain_codes(codes), strict=True):
             if frame_id not in self.proxy_cache:
                 self.proxy_cache[frame_id] = self.proxy.synthesis(code[None])
         before = patch.crop(torch.cat([self.proxy_cache[i] for i in frame_ids]))
-        after = self.proxy.render_window(refined, *patch.window(self.proxy.size))
-        return direct + after - before
+        after = self.proxy.render_window(self.generator.plain_codes(refined), *patch.window(self.proxy.size))
+        if (weight := self.generator.detail_weight) is None:
+            return direct + after - before
+        kept = patch.crop(F.interpolate(weight.to(direct), self.proxy.size, mode="bilinear"))
+        return direct + (1 - kept) * (after - before)
 
     @torch.no_grad()
     def refine(self, codes: Tensor) -> Tensor:

@@ -1,6 +1,5 @@
 """Base class of both phases: flow and masks of a rendered pair, the total loss, validation and the optimiser."""
 
-from collections.abc import Sequence
 from dataclasses import asdict
 from functools import partial
 from typing import Any, ClassVar
@@ -155,20 +154,13 @@ class ConsistencyPhase(PartialCheckpointModule):
             sample = pairs.evaluator.to(self.device).measure(Frames(frames))
         return pairs.estimate(sample)
 
-    def build_optimiser(self, network: nn.Module, noises: Sequence[nn.Parameter] = ()) -> OptimizerLRScheduler:
-        """Return Adam with the phase's schedule. If ``kernel_lr`` is set, Muon trains the convolution kernels.
-
-        Args:
-            noises: parameters of the network that have the learning rate ``noise_lr``.
-        """
+    def build_optimiser(self, network: nn.Module) -> OptimizerLRScheduler:
+        """Return Adam with the phase's schedule. If ``kernel_lr`` is set, Muon trains the convolution kernels."""
         settings = self.settings
-        noise_ids = set(map(id, noises))
-        trained = [weight for weight in network.parameters() if weight.requires_grad and id(weight) not in noise_ids]
+        trained = [weight for weight in network.parameters() if weight.requires_grad]
         lr_scale = network.lr_scale if isinstance(network, ImageGenerator) else lambda weight: 1.0
         fused = not self.trainer.gradient_clip_val  # in mixed precision, Lightning can't clip with a fused optimiser
         groups = parameter_groups(trained, settings.lr, settings.kernel_lr, lr_scale)
-        if noises:
-            groups.append({"params": list(noises), "lr": settings.noise_lr, "setting": "noise_lr"})
         return self.with_schedule(Muon(groups, settings.lr, fused=fused))
 
     def with_schedule(self, optimiser: torch.optim.Optimizer, rise: int = 1) -> OptimizerLRScheduler:

@@ -33,7 +33,7 @@ class PhaseInput:
     flow_size: int | None = None  # px
     has_proxy: bool = True  # the generator has a low-resolution proxy that is as large as the flow
     has_kernels: bool = True  # phase 2 tunes convolution kernels that Muon can train
-    has_moving_noises: bool = True
+    has_detail: bool = False  # each frame has its own noise maps, which keep its motion
     mapper_levels: tuple[Level, ...] = ALL_LEVELS  # the edit's
 
 
@@ -109,7 +109,7 @@ def plan_phase(
     Args:
         has_own_mapper: phase 1 trains a given network instead of the recipe's, which doesn't start at the calm codes.
     """
-    recipe = possible_recipe(recipe, video.can_follow_source)
+    recipe = possible_recipe(recipe, video)
     settings: PhaseSettings = getattr(recipe, phase)
     if phase == "phase1" and recipe.mapper != "levels" and settings.is_divided:
         # SGD trains these mappers for few steps. Divided among devices, they would hardly leave their warm-up, and at a
@@ -122,12 +122,11 @@ def plan_phase(
     if phase == "phase1":
         if recipe.mapper_init == "calm" and not has_own_mapper:
             factor *= recipe.calm_lr_factor
-        has_group = {"lr": True, "kernel_lr": has_own_mapper, "noise_lr": False}
+        has_group = {"lr": True, "kernel_lr": has_own_mapper}
         recipe = replace(recipe, thumbnails=recipe.thumbnails and video.domain == "in" and video.has_proxy)
         recipe = replace(recipe, mapper_levels=recipe.mapper_levels or video.mapper_levels)
     else:
-        has_noises = video.has_moving_noises and bool(settings.noise_lr)
-        has_group = {"lr": True, "kernel_lr": video.has_kernels, "noise_lr": has_noises}
+        has_group = {"lr": True, "kernel_lr": video.has_kernels}
         recipe = replace(recipe, weight_decay=factor * recipe.weight_decay)
     rates: dict[str, Any] = dict.fromkeys(RATES)
     rates |= {name: _rounded(factor * rate) for name, rate in settings.rates.items() if has_group[name]}
@@ -139,10 +138,11 @@ def plan_phase(
     return PhasePlan(phase=phase, recipe=recipe, trainer=trainer, passes=passes, steps=steps)
 
 
-def possible_recipe(recipe: Recipe, can_follow_source: bool) -> Recipe:
-    """Return a recipe with the start and the motion step that are possible for a video."""
-    restores_motion = recipe.residual_motion and can_follow_source
-    return replace(recipe, mapper_init=_possible_start(recipe, can_follow_source), residual_motion=restores_motion)
+def possible_recipe(recipe: Recipe, video: PhaseInput) -> Recipe:
+    """Return a recipe with the start and the motion step that suit a video."""
+    is_wanted = not video.has_detail if recipe.residual_motion is None else recipe.residual_motion
+    start = _possible_start(recipe, video.can_follow_source)
+    return replace(recipe, mapper_init=start, residual_motion=is_wanted and video.can_follow_source)
 
 
 def _possible_start(recipe: Recipe, can_follow_source: bool) -> MapperInit:

@@ -1,11 +1,13 @@
 """The file that stores a result: its codes, the weights that differ from the original ones, its warp and metrics.
 
-It is a safetensors file, so reading it runs no code. Format 1 has these tensors:
+It is a safetensors file, so reading it runs no code. Format 2 has these tensors:
 
 - ``codes.first``: the first frame's code.
 - ``codes.varies``: a mask of the code's values that differ between frames.
 - ``codes.varying``: those values, for every frame.
 - ``weights.NAME``: each tensor that differs from the original generator's. A StyleGAN's are in half precision.
+- ``weights.stored_detail``: after ``inversion=joint``, the unedited crops and the network that computes their noise
+  maps (:mod:`tempcons.networks.weights.stored_detail`). Format 1 lacks it, and has fitted maps among the weights.
 - ``flows``: (T, 2, 64, 64) in half precision, the warp of the motion step in fractions of the width and height. A
   result without that step lacks it.
 - ``rendering``: for a user's generator, up to 32 x 32 pixels of the first frame, which loading checks. Files from
@@ -34,6 +36,7 @@ from torch import Tensor, nn
 from tempcons.base.runtime.new_files import write_atomically
 from tempcons.base.runtime.run_files import RESULT_FILE
 from tempcons.errors import InputError
+from tempcons.networks.clip_detail import DetailedGenerator
 from tempcons.networks.family import load_generator_file, load_published
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
@@ -51,6 +54,7 @@ from tempcons.networks.weights.run_result import (
     weight_size,
 )
 from tempcons.networks.weights.settings import MOBILE, SIZES
+from tempcons.networks.weights.stored_detail import BUFFER, pack_detail
 
 FLOWS = "flows"
 LICENCE = "that of the generator that it was tuned from"
@@ -88,6 +92,8 @@ def write_results(
     paths = [_path(folder, index) for index in range(len(results))]
     for path, result in zip(paths, results, strict=True):
         after = tensors_of(result.generator)
+        if isinstance(result.generator, DetailedGenerator):
+            after[BUFFER] = pack_detail(result.generator.detail.fixed_at(result.codes), before)
         changed = {name: value for name, value in after.items() if name not in before or not value.equal(before[name])}
         # Half precision is known to render a StyleGAN's frames within rounding. Any other network may need more.
         is_half = isinstance(result.generator, FaceGenerator)
@@ -133,8 +139,7 @@ def read_result(
     header = file.header
     tensors = file.tensors
     codes = file.codes()
-    tuned = _original(path, header, generator)
-    file.load_into(tuned)
+    tuned = file.tuned(_original(path, header, generator))
     if RENDERING in tensors and not are_equal(_sampled_pixels(tuned, codes, device), tensors[RENDERING]):
         finding = f"{path} was made with another generator: this one has the same weights, but renders other frames"
         remedy = "give it the same settings and noise as in the run, also in buffers that its state_dict leaves out"

@@ -18,7 +18,7 @@ PHASES = ("direct", "latent", "generator", "both", "full")  # the values of the 
 # The section of the logged settings that names the inversion, the precision, and the recipe's replaced values.
 USED = "used"
 PLAN = "plan"  # the section that says what each phase has trained with; see :mod:`.plan`
-RATES = ("lr", "kernel_lr", "noise_lr")  # the learning rates of a phase, one for each kind of parameter
+RATES = ("lr", "kernel_lr")  # the learning rates of a phase, one for each kind of parameter
 MOTION_WARM_UP_STEPS = 8  # the preconditioner of mapper=motion must have seen this many gradients
 # Settings that only one phase reads.
 ONLY_PHASE1 = (
@@ -65,7 +65,6 @@ class PhaseSettings:
     kernel_lr: float | None = None
     steps: int | None = None  # steps per epoch; 0: no training; None: one pass over the pairs
     patch: float = 1.0  # side of the square that a step renders, as a fraction of the frame's side
-    noise_lr: float | None = None  # phase 2: Adam's learning rate for a clip's moving noise maps; None freezes them
     growth: float = 0.0  # above 32 frames, ``steps`` is multiplied by (frames / 32) ** growth
     warm_up: float = WARM_UP_FRACTION  # fraction of the steps over which the learning rate rises; the paper has none
     divide_steps: bool = False  # several devices divide ``steps`` among them; otherwise each takes them all
@@ -116,7 +115,9 @@ class Recipe:
     fixed_anchor: bool = False
     typical_anchor: bool = False  # a run's anchor is a typical, sharp frame; otherwise the middle one
     rare_frames: bool = False  # every third step prefers the frames that few others resemble
-    residual_motion: bool = False  # a last warp gives the result the motion of its source; see :mod:`.additions.motion`
+    # A last warp gives the result the motion of its source (:mod:`.additions.motion`). None adds it unless the frames
+    # have their own detail, which keeps that motion.
+    residual_motion: bool | None = False
     pairs_per_step: int  # batch size in frame pairs, per device
     regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number
     # each step of phase 2 pulls the weights back towards the original ones, by this times lambda_r
@@ -165,7 +166,6 @@ class Recipe:
             check_number(f"{name}.kernel_lr", phase.kernel_lr, 0)
             check_number(f"{name}.epochs", phase.epochs, 0)
             check_number(f"{name}.steps", phase.steps, 0)
-            check_number(f"{name}.noise_lr", phase.noise_lr, 0)
             check_number(f"{name}.growth", phase.growth, 0)
             if not 0 <= phase.warm_up <= 1:
                 raise ConfigError("config", f"{name}.warm_up = {phase.warm_up}", "use a fraction from 0 to 1")

@@ -26,7 +26,7 @@ def add_difference(generator: Generator, asset: Asset | StyleFile, strength: flo
     This keeps what the clip's generator has learned about the person. Source: Wu et al., "StyleAlign", ICLR 2022.
 
     The copy for a drawing can render only paper and graphite. Its weights alone would let strong colours through, which
-    the clip's noise maps hold. A strength below 1 keeps a part of the colour.
+    the frames' noise maps hold. A strength below 1 keeps a part of the colour.
     """
     edited = copy.deepcopy(generator)
     state = edited.state_dict()

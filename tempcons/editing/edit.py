@@ -12,10 +12,10 @@ from torch import Tensor
 
 from tempcons.base.frames import Frames
 from tempcons.consistency.edited_video import ALL_LEVELS, Level, Rendering, anchor_windows
-from tempcons.editing import kept_noise
 from tempcons.editing.config import EditConfig
 from tempcons.editing.editor import Edit
 from tempcons.editing.inversion.latents import Latents
+from tempcons.editing.kept_detail import detail_weight
 from tempcons.editing.load import load_edit
 from tempcons.errors import ConfigError
 from tempcons.faces.aligned import Aligned
@@ -26,7 +26,7 @@ from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.render import render_frames
 from tempcons.networks.weights.assets import load_state, save_state
 
-NOISE_WEIGHT_FILE = "kept_noise.safetensors"
+WEIGHT_FILE = "detail_weight.safetensors"
 # For a style, only every fourth unedited frame is rendered. They serve only for a mask that is averaged over time.
 STYLE_STRIDE = 4
 
@@ -67,16 +67,16 @@ def edit(
 
         They aren't cached, because computing them is as fast as reading them.
         """
-        weight = load_state(folder / NOISE_WEIGHT_FILE)[0]["kept"]
-        base = copy.deepcopy(kept_noise.attenuate_noise(latents.generator, family.generator, weight)).cpu()
+        weight = load_state(folder / WEIGHT_FILE)[0]["weight"]
+        base = copy.deepcopy(latents.generator.with_detail_weight(weight)).cpu()
         codes = latents.codes
         generator = base
         for part_edit in edits:
             codes, generator = part_edit.apply(codes, generator)
-        return base, codes, generator
+        return base, codes, generator.following(codes)
 
     def make(folder: Path) -> dict[str, Any]:
-        save_state(folder / NOISE_WEIGHT_FILE, {"kept": kept_noise.noise_weight(config, latents, family)}, {})
+        save_state(folder / WEIGHT_FILE, {"weight": detail_weight(config, latents, family)}, {})
         _, codes, generator = apply_edits(folder)
         render_frames(generator, codes, folder / "frames.npy", family.device)
         return {"weights": files}

@@ -24,10 +24,10 @@ def load_edit(config: EditConfig, family: Family, trained: Asset | None = None) 
     edit = editor.load(family, config.total_strength)
 
     def apply(codes: Tensor, generator: ImageGenerator) -> tuple[Tensor, ImageGenerator]:
-        match edit.apply(codes, generator):
+        match edit.apply(generator.plain_codes(codes), generator):
             case Tensor(shape=codes.shape) as edited, ImageGenerator() as adapted:
-                # A last row that the network doesn't read drives the clip's noise, and stays.
-                return torch.cat([edited[:, :-1], codes[:, -1:]], 1) if generator.spare_row else edited, adapted
+                # A last row that the network doesn't read names the code's frame, and stays.
+                return torch.cat([edited[:, :-1], codes[:, -1:]], 1) if adapted.spare_row else edited, adapted
         finding = f"{type(editor).__name__} gave no codes of shape {tuple(codes.shape)} and generator"
         raise ConfigError("edit", finding, "its function must return both")
 

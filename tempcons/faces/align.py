@@ -3,6 +3,7 @@
 import itertools
 import logging
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import numpy as np
@@ -35,8 +36,13 @@ def align(clip: Clip, config: AlignConfig, context: Context) -> Aligned:
     return store_crops(track_face(clip, config, context.family.size, context.cache).aligned, context.cache)
 
 
-def track_face(clip: Clip, config: AlignConfig, size: int, cache: Cache, commercial_use: bool = False) -> Geometry:
+def track_face(
+    clip: Clip, config: AlignConfig, size: int, cache: Cache, commercial_use: bool = False, blurs_edge: bool = True
+) -> Geometry:
     """Track one face. Its aligned crops of side ``size`` are cut out only when they are read.
+
+    Args:
+        blurs_edge: see :func:`~tempcons.faces.crop.crop_face`.
 
     Raises:
         InputError: the clip has no face, or some frames have none and ``on_missing="error"``.
@@ -64,14 +70,14 @@ def track_face(clip: Clip, config: AlignConfig, size: int, cache: Cache, commerc
     scenes = [_track_scene(clip, landmarks, part, config) for part in parts]
     tracked = {name: np.concatenate([arrays[name] for arrays in scenes]) for name in scenes[0]}
     _check_size(tracked, clip.frames.size, size)
-    geometry = estimate_geometry(clip, _lazy_crops(clip.select(positions), tracked, cut_ids, size), cache, survey)
+    lazy_crops = partial(_lazy_crops, clip.select(positions), cut_ids, size, blurs_edge)
+    geometry = estimate_geometry(clip, lazy_crops(tracked), cache, survey)
     if not config.steady_s:
         return geometry
     time_scale = config.steady_s * clip.fps
     quads = tracked["quads"]
     steady = [steady_quads(quads[scene], geometry.points[scene], time_scale) for scene in geometry.aligned.scenes]
-    aligned = _lazy_crops(clip.select(positions), tracked | {"quads": np.concatenate(steady)}, cut_ids, size)
-    return replace(geometry, aligned=aligned)
+    return replace(geometry, aligned=lazy_crops(tracked | {"quads": np.concatenate(steady)}))
 
 
 def store_crops(aligned: Aligned, cache: Cache) -> Aligned:
@@ -84,20 +90,21 @@ def store_crops(aligned: Aligned, cache: Cache) -> Aligned:
     return replace(aligned, frames=Frames.open(cache.get("align", {"aligned": aligned}, make) / "frames.npy"))
 
 
-def crops_of(clip: Clip, quads: np.ndarray, size: int) -> Frames:
+def crops_of(clip: Clip, quads: np.ndarray, size: int, blurs_edge: bool = True) -> Frames:
     """Return a clip's crops at quads (T, 4, 2). They are cut out as they are read."""
 
     def crop(index: int) -> np.ndarray:
-        return crop_face(clip.frames.take(index), quads[index], size, fade=True)
+        return crop_face(clip.frames.take(index), quads[index], size, fade=True, blurs_edge=blurs_edge)
 
     return Frames(StreamedFrames((len(quads), size, size), itertools.count, crop))
 
 
-def _lazy_crops(clip: Clip, tracked: dict[str, np.ndarray], cuts: list[int], size: int) -> Aligned:
+def _lazy_crops(clip: Clip, cuts: list[int], size: int, blurs_edge: bool, tracked: dict[str, np.ndarray]) -> Aligned:
     # The key depends on the result alone, so later stages are reused however the person was selected.
-    depends = {"clip": clip, "size": size, "cuts": cuts, "code": hash_code(crop_face.__module__)}
+    depends = {"clip": clip, "size": size, "cuts": cuts, "edge": blurs_edge, "code": hash_code(crop_face.__module__)}
     key = make_key("aligned", depends | tracked)
-    return Aligned(frames=crops_of(clip, tracked["quads"], size), cuts=tuple(cuts), key=key, **tracked)
+    frames = crops_of(clip, tracked["quads"], size, blurs_edge)
+    return Aligned(frames=frames, cuts=tuple(cuts), key=key, blurs_edge=blurs_edge, **tracked)
 
 
 def _edited_positions(

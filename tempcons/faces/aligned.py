@@ -24,6 +24,7 @@ class Aligned:
     found: np.ndarray  # (T,) bool, False where the landmarks were interpolated
     cuts: tuple[int, ...]  # frame ids that begin a new scene, ascending; never the first frame
     key: str  # a digest of the clip and the fields above, so the crops needn't be cut out to be hashed
+    blurs_edge: bool = True  # the blur of the padding reaches into the frame; see :func:`~.crop.crop_face`
 
     def cache_key(self) -> str:
         return self.key

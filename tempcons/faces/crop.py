@@ -110,11 +110,13 @@ def outside_fraction(quads: np.ndarray, size: tuple[int, int]) -> np.ndarray:
     return 1 - np.array(inside) / side_px(quads) ** 2
 
 
-def crop_face(frame: np.ndarray, quad: np.ndarray, size: int, fade: bool = False) -> np.ndarray:
+def crop_face(
+    frame: np.ndarray, quad: np.ndarray, size: int, fade: bool = False, blurs_edge: bool = True
+) -> np.ndarray:
     """Crop a quad (4, 2) from a uint8 frame (H, W, 3), as a uint8 image (S, S, 3).
 
     The frame is padded by reflection. With ``fade``, the padding is increasingly blurred and fades to the median
-    colour.
+    colour. With ``blurs_edge``, as in FFHQ, that blur begins inside the frame, where it can erase an eye.
     """
     side = float(side_px(quad))
     border = max(round(BORDER * side), 3)
@@ -127,7 +129,7 @@ def crop_face(frame: np.ndarray, quad: np.ndarray, size: int, fade: bool = False
     image = sample(region, quad, size)
     overhang = np.stack([first - low, high - last])
     if fade and overhang.max() > border - SLACK_PX:
-        image = _fade(image, region, quad, np.maximum(overhang, round(PADDING * side)), BLUR * side)
+        image = _fade(image, region, quad, np.maximum(overhang, round(PADDING * side)), BLUR * side, blurs_edge)
     return np.rint(image.clip(0, 255)).astype(np.uint8)
 
 
@@ -148,7 +150,9 @@ def sample(image: np.ndarray, quad: np.ndarray, size: int) -> np.ndarray:
     return cv2.resize(supersampled, (size, size), interpolation=cv2.INTER_AREA)
 
 
-def _fade(image: np.ndarray, region: np.ndarray, quad: np.ndarray, widths: np.ndarray, blur_px: float) -> np.ndarray:
+def _fade(
+    image: np.ndarray, region: np.ndarray, quad: np.ndarray, widths: np.ndarray, blur_px: float, blurs_edge: bool
+) -> np.ndarray:
     """Fade the pixels of a crop (S, S, 3) that lie outside ``region``, the part of the frame it was sampled from.
 
     Args:
@@ -163,7 +167,8 @@ def _fade(image: np.ndarray, region: np.ndarray, quad: np.ndarray, widths: np.nd
     # The depth is 1 at the outer edge of the padding, 0 at the edge of the frame, and negative inside the frame.
     sides = -x / left, -y / above, (x + 1 - region.shape[1]) / right, (y + 1 - region.shape[0]) / below
     depth = np.maximum.reduce(sides)[..., None]
-    image += (_sample_blurred(region, quad, len(image), blur_px) - image) * np.clip(3 * depth + 1, 0, 1)
+    blurred = 3 * depth + 1 if blurs_edge else 6 * depth
+    image += (_sample_blurred(region, quad, len(image), blur_px) - image) * np.clip(blurred, 0, 1)
     padding = np.array([(above, below), (left, right), (0, 0)]) // MEDIAN_STRIDE
     median = np.median(np.pad(region[::MEDIAN_STRIDE, ::MEDIAN_STRIDE], padding, "reflect"), axis=(0, 1))
     return image + (median - image) * np.clip(depth, 0, 1)

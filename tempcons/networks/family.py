@@ -14,6 +14,7 @@ from torch import Tensor, nn
 from tempcons.base.cache import component_key
 from tempcons.base.settings.components import Component
 from tempcons.errors import ConfigError
+from tempcons.networks.detail_encoder import DetailEncoder
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.generator import FaceGenerator, require_stylegan
 from tempcons.networks.image_generator import ImageGenerator, Sampler
@@ -39,6 +40,7 @@ from tempcons.networks.weights.load import (
 )
 from tempcons.networks.weights.run_result import ResultFile, holds_result
 from tempcons.networks.weights.settings import ENCODERS, LPIPS, MOBILE, SIZES, FamilyConfig, FlowConfig
+from tempcons.networks.weights.stored_detail import with_stored_detail
 
 if TYPE_CHECKING:  # a user's own generator needs no encoder
     from tempcons.networks.face_encoder import FaceEncoder
@@ -66,6 +68,7 @@ class Family(PhaseNetworks):
     generator: ImageGenerator
     # aligned images (B, 3, S, S) in [-1, 1] to codes (B, L, D); None if the inversion needs none
     encoder: nn.Module | None
+    detail_encoder: DetailEncoder | None = None  # only the default generator has one
     mean_code: Tensor  # (L, D)
     records: list[dict[str, str]]  # name, sha256 and licence of every weight file used
     keys: dict[str, Any]  # the contribution of each network to cache keys
@@ -104,6 +107,7 @@ def load_family(
         generator_key += [component_key(config.generator)]
     has_proxy = config.generator and isinstance(generator, MobileStyleGAN) and generator.channels == CHANNELS
     head, head_files = _load_bundled("thumbnail", ThumbnailHead) if has_proxy else (None, [])
+    detail_encoder, detail_files = _load_bundled("detail", DetailEncoder) if has_proxy else (None, [])
     files = [*files, *head_files, load_asset("attributes").record]
     encoder_network: nn.Module | None = None
     if encoder == ENCODER:
@@ -116,12 +120,13 @@ def load_family(
     flow, flow_files = load_flow(config.flow)
     measuring, measuring_files = load_flow(config.measuring_flow) if config.measuring_flow else (flow, [])
     second_flow, second_files = load_flow(config.second_flow) if config.second_flow else (None, [])
-    records = [*files, *flow_files, *measuring_files, *second_files]
+    records = [*files, *detail_files, *flow_files, *measuring_files, *second_files]
     mean_code, sample_codes, alpha_interp = code_distribution(generator, mean)
     return Family(
         name=config.name,
         generator=generator,
         encoder=encoder_network,
+        detail_encoder=detail_encoder,
         thumbnail_head=head,
         sample_codes=sample_codes,
         mean_code=mean_code,
@@ -187,9 +192,10 @@ def load_generator_file(path: Path, size: int | None = None, mobile_size: int = 
         raise ConfigError("config", f"family.size = {size}", f"{path} renders one of {SIZES[MOBILE]} px")
     loaded = _load_original(MOBILE, size or mobile_size)
     with explain_read_errors(path):
-        loaded.generator.adopt_buffers(contents.state)
-        loaded.generator.load_state_dict(contents.state)
-    return loaded
+        generator = with_stored_detail(loaded.generator, contents.state)
+        generator.adopt_buffers(contents.state)
+        generator.load_state_dict(contents.state)
+    return replace(loaded, generator=generator)
 
 
 def _generator_of_result(result: ResultFile, size: int | None) -> LoadedGenerator:
@@ -201,7 +207,7 @@ def _generator_of_result(result: ResultFile, size: int | None) -> LoadedGenerato
         finding = f"family.size = {size}, but {result.path} was tuned at {published['size']} px"
         raise ConfigError("family", finding, "leave family.size out")
     loaded = _load_original(published["name"], published["size"])
-    result.load_into(loaded.generator)
+    loaded = replace(loaded, generator=result.tuned(loaded.generator))
     log.info("generator: %s, with all that its run of %s has tuned", result.path, result.header["name"])
     return loaded
 

@@ -23,9 +23,6 @@ MOTION_ROWS = 8  # leading rows of W+ that control shape and motion; the later r
 LEAKY_SLOPE = 0.2
 ACTIVATION_GAIN = math.sqrt(2.0)
 
-# The side in px of the largest noise map with motion components. Finer ones gain too little for their cost.
-MAX_MOTION_NOISE_SIZE = 32
-
 # The activations (B, C, H, W) of a layer; in some networks followed by the RGB skip image.
 Features = tuple[Tensor, ...]
 
@@ -117,11 +114,11 @@ class FaceGenerator(ImageGenerator):
             ValueError: the codes have the wrong shape.
         """
         check_shape(w, (None, self.n_latent, self.style_dim), "W+ codes")
-        images = self.to_image(self._features_from_input(w, self._noises(w, noise), self.size), w)
-        images = self._map_colours(images)
+        images = self.to_image(self._features_from_input(w, self.noises_of(w, noise), self.size), w)
+        images = self.map_colours(images)
         return self._with_stored_warp(images, w) if noise == "const" else images
 
-    def _map_colours(self, images: Tensor) -> Tensor:
+    def map_colours(self, images: Tensor) -> Tensor:
         """Apply ``colour_map`` to images (B, 3, H, W), if there is one."""
         if self.colour_map is None:
             return images
@@ -151,18 +148,19 @@ class FaceGenerator(ImageGenerator):
 
     def features(self, w: Tensor, size: int, start: Features | None = None) -> Features:
         """Compute the features at ``size`` px of codes (B, L, D) with the stored noise, optionally from ``start``."""
-        noises = self._noises(w)
+        noises = self.noises_of(w)
         return self._features_from_input(w, noises, size) if start is None else self.run_blocks(start, w, noises, size)
 
     def synthesis_from(self, features: Features, w: Tensor) -> Tensor:
         """Render the images of :meth:`synthesis` from intermediate features."""
         images = self.to_image(self.features(w, self.size, features), w)
-        return self._with_stored_warp(self._map_colours(images), w)
+        return self._with_stored_warp(self.map_colours(images), w)
 
     def _features_from_input(self, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
         return self.run_blocks((self.conv1(self.input(len(w)).to(w.dtype), w[:, 0], noises[0]),), w, noises, size)
 
-    def _noises(self, w: Tensor, noise: Noise = "const") -> Sequence[Tensor | None]:
+    def noises_of(self, w: Tensor, noise: Noise = "const") -> Sequence[Tensor | None]:
+        """Return each noisy layer's noise for codes (B, L, D); see :meth:`synthesis`."""
         if noise == "const":
             return [noise_at(maps, w[:, -1]) for maps in self.const_noises()]
         return [None] * len(self.convolutions()) if noise == "none" else noise
@@ -195,7 +193,7 @@ class FaceGenerator(ImageGenerator):
             self.noises.register_buffer(f"noise_{index}", torch.randn(1, 1, side, side))
 
     def const_noises(self) -> list[Tensor]:
-        """Return each noisy layer's stored noise map: (1, 1, H, W), or (1 + K, H, W, C) if it is trainable."""
+        """Return each noisy layer's stored noise map: (1, 1, H, W), or per channel as :func:`noise_at` reads it."""
         return [getattr(self.noises, f"noise_{index}") for index in range(len(self.convolutions()))]
 
     @property
@@ -211,20 +209,14 @@ class FaceGenerator(ImageGenerator):
             if name in state:
                 setattr(self, name, state[name].float().cpu().clone())
 
-    def learn_noises(self, sizes: Sequence[int], changes: int = 0) -> list[nn.Parameter]:
-        """Give the last layer of each of ``sizes`` a trainable per-channel noise map; see :func:`noise_at`.
-
-        The maps can hold what all frames of a clip have in common, such as hair and background, while the weights stay
-        unchanged. If the codes have a spare row, maps up to ``MAX_MOTION_NOISE_SIZE`` also get ``changes`` motion
-        components.
-        """
+    def learn_noises(self, sizes: Sequence[int]) -> list[nn.Parameter]:
+        """Give the last layer of each of ``sizes`` a trainable per-channel noise map (1, H, W, C), and return these."""
         learned = []
         for index, (layer, noise) in enumerate(zip(self.convolutions(), self.const_noises(), strict=True)):
             side = noise.shape[2]
             if side in sizes and index % 2 == 0:
                 weight = layer.noise["weight"]
-                count = 1 + changes if self.spare_row and side <= MAX_MOTION_NOISE_SIZE else 1
-                maps = nn.Parameter(noise.new_zeros(count, side, side, self.channels[side]))
+                maps = nn.Parameter(noise.new_zeros(1, side, side, self.channels[side]))
                 maps.data[0] = (weight * noise)[0, 0, :, :, None]
                 weight.data.fill_(1)
                 setattr(self.noises, f"noise_{index}", maps)
@@ -234,17 +226,6 @@ class FaceGenerator(ImageGenerator):
     @property
     def motion_rows(self) -> int:
         return MOTION_ROWS
-
-    @property
-    def has_moving_noises(self) -> bool:
-        return any(len(maps) > 1 for maps in self.const_noises())
-
-    def unfreeze_moving_noises(self) -> list[nn.Parameter]:
-        """Make the noise maps trainable that have motion components, and return them."""
-        moving = {f"noise_{index}": maps for index, maps in enumerate(self.const_noises()) if len(maps) > 1}
-        for name, maps in moving.items():
-            setattr(self.noises, name, nn.Parameter(maps.detach()))
-        return [getattr(self.noises, name) for name in moving]
 
     def mapping(self, z: Tensor, truncation: float = 1.0, mean: Tensor | None = None) -> Tensor:
         """Map noise (B, z_dim) to codes (B, L, D); truncation 1 leaves them as they are, 0 gives the mean code (D,)."""
@@ -285,8 +266,8 @@ def noise_at(maps: Tensor, row: Tensor) -> Tensor:
     """Compute the noise (1 or B, 1 or C, H, W) for frames whose codes have the last row ``row`` (B, D).
 
     Args:
-        maps: a plain noise map (1, 1, H, W), or a trainable one (1 + K, H, W, C): a per-channel base, followed by K
-            motion components that are weighted by the row's first K entries. The row gets no gradient.
+        maps: a plain noise map (1, 1, H, W), or (1 + K, H, W, C): a per-channel base, followed by K motion components
+            that are weighted by the row's first K entries. Only results of format 1 have such components.
     """
     if maps.shape[1] == 1:
         return maps

@@ -26,7 +26,7 @@ class ImageGenerator(nn.Module, ABC):
 
     Attributes:
         checkpointing: enables gradient checkpointing, which saves memory and takes a third more time.
-        spare_row: whether the network ignores the last row of the codes, which can then drive fitted noise maps.
+        spare_row: whether the network ignores the last row of the codes, which can then name a code's frame.
         frozen: names of the parameters that the user has frozen, and that are therefore never tuned.
         renders_singly: whether a clip must be rendered one frame at a time, without threads or large batches.
     """
@@ -105,13 +105,21 @@ class ImageGenerator(nn.Module, ABC):
         return self.requires_grad_(False).eval()
 
     @property
-    def has_moving_noises(self) -> bool:
-        """Whether some noise maps change from frame to frame."""
-        return False
+    def detail_weight(self) -> Tensor | None:
+        """The weight (1, 1, N, N) of each frame's own detail (:mod:`.clip_detail`); None if the frames have none."""
+        return None
 
-    def unfreeze_moving_noises(self) -> list[nn.Parameter]:
-        """Let the noise maps that change from frame to frame have gradients, and return them. Most have none."""
-        return []
+    def with_detail_weight(self, weight: Tensor) -> "ImageGenerator":
+        """Return this generator with the frames' detail faded out where ``weight`` (1, 1, N, N) is 0."""
+        return self
+
+    def following(self, codes: Tensor) -> "ImageGenerator":
+        """Return this generator for the phases on some codes (T, ...). Their frames' detail follows any change."""
+        return self
+
+    def plain_codes(self, codes: Tensor) -> Tensor:
+        """Return codes (B, ...) that belong to no frame, and are rendered without its detail."""
+        return codes
 
     @property
     def motion_rows(self) -> int:

@@ -239,7 +239,7 @@ class MobileStyleGAN(FaceGenerator):
         size = size or self.size
         last = BEFORE_HEAD if self.uses_head and size == HEAD_SIZE else min(size, max(self.channels))
         x, inner = self.window_features(w, rows, columns, size, last, noise, start)
-        return self._map_colours(self._image(x, w, last, size)[(..., *inner)])
+        return self.map_colours(self._image(x, w, last, size)[(..., *inner)])
 
     def window_features(
         self,
@@ -252,7 +252,7 @@ class MobileStyleGAN(FaceGenerator):
         start: Tensor | None = None,
     ) -> tuple[Tensor, Window]:
         """Return the features at ``last`` px that a window of an image depends on, and its slices in their output."""
-        noises = self._noises(w, noise)
+        noises = self.noises_of(w, noise)
         start = self._features_from_input(w, noises, 4)[0] if start is None else start
         field = _receptive_field((rows, columns), size, start.shape[-1])
         x = _crop(start, field)

@@ -31,7 +31,7 @@ class PhaseNetworks:
         return has_head and self.flow_size <= Thumbnails.size
 
     def thumbnails(self, generator: ImageGenerator) -> Thumbnails | None:
-        """Return the low-resolution proxy of a generator, including its learned noise, or None if it has none."""
+        """Return the low-resolution proxy of a generator, or None if it has none."""
         if self.thumbnail_head is None or not isinstance(generator, MobileStyleGAN):
             return None
         return Thumbnails(generator, self.thumbnail_head)

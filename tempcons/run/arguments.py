@@ -59,7 +59,7 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
     flags, overrides = split_flags(typed)
     is_sweep = "--multirun" in flags
     _check_lengths(overrides, is_sweep)
-    overrides = renew(overrides, flags)
+    overrides = renew(overrides)
     check_values(overrides)
     edits = Catalogue(folders_in([*flags, *overrides])).names("edit")
     has_source = "edit.source" in dict(key_value_pairs(overrides))

@@ -22,7 +22,7 @@ from tempcons.consistency.setup.method_settings import MethodSettings, build_met
 from tempcons.editing.config import EditConfig
 from tempcons.editing.editors import AdaptedGenerator
 from tempcons.editing.inversion.interface import Inversion
-from tempcons.editing.inversion.methods import PTI, PivotedInversion, may_fit_noise
+from tempcons.editing.inversion.methods import PTI, PivotedInversion, adds_detail
 from tempcons.editing.parse import parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.faces.lids import WEIGHTS as EYE_LANDMARKS
@@ -81,7 +81,7 @@ class Config(MethodSettings):
     every_frame: bool  # False: a composited video is made from reference frames only
     # The number of reference frames in a scene for a layer on the mesh, at most 10. None inverts all frames.
     excerpt_frames: int | None
-    draft: bool  # a quick preview: the direct edit, without fitting the generator's noise
+    draft: bool  # a quick preview: the direct edit of codes whose optimisation has stopped early
     clip: ClipConfig
     align: AlignConfig
     family: FamilyConfig
@@ -168,13 +168,13 @@ class Config(MethodSettings):
     def measured_recipe(self) -> Recipe:
         """The recipe of the layer that the run measures, with the start and the motion step that are possible."""
         recipe = self.recipe_of(self.layer_kinds[0]) if self.layer_kinds else self.recipe
-        return possible_recipe(recipe, self.renders_every_frame)
+        return possible_recipe(recipe, self.phase_input)
 
     @property
     def phase_input(self) -> PhaseInput:
         """What is known of the phases' input before the clip is read."""
-        has_noises = may_fit_noise(self.inversion)
-        return PhaseInput(domain=self.domain, can_follow_source=self.renders_every_frame, has_moving_noises=has_noises)
+        has_detail = adds_detail(self.inversion) and self.family.name == "mobile"
+        return PhaseInput(domain=self.domain, can_follow_source=self.renders_every_frame, has_detail=has_detail)
 
     def official_weights(self) -> list[str]:
         """Return the names of all downloads that the run needs."""

@@ -124,7 +124,9 @@ def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bo
     needs_codes = for_any_edit or config.generated_parts
     is_open = not needs_codes and all(layer.commercial_use for part in config.edit.parts for layer in part.stand_ins)
     with logged_stage("track and crop the face"):
-        geometry = track_face(clip, config.align, family.size, context.cache, commercial_use=is_open)
+        geometry = track_face(
+            clip, config.align, family.size, context.cache, is_open, config.inversion.blurs_frame_edge
+        )
         references = None if for_any_edit else _sufficient_references(config, EditProbe(geometry, family))
         crops = geometry.aligned if references is None else geometry.aligned.select(references)
         inverted = store_crops(crops, context.cache)
@@ -172,6 +174,7 @@ def edit_person(
         TempconsError: the edit can't be applied to this face.
     """
     plan = plan_layers(edit, stitch, person.probe)
+    fade_out = person.reconstruction and person.reconstruction.fade_out(person.clip.fps)
     layers = list[ClipLayer]()
     references = []
     sources: list[LayerSource | None] = []
@@ -182,7 +185,13 @@ def edit_person(
             continue
         rendered = render(planned)
         source = LayerSource(
-            person.clip, person.geometry, rendered.edited, rendered.last, planned.spec, rendered.before
+            person.clip,
+            person.geometry,
+            rendered.edited,
+            rendered.last,
+            planned.spec,
+            rendered.before,
+            fade_out=fade_out,
         )
         with logged_stage("make the layer"):
             layers.append(make_layer(source, stitch, context, quick))

@@ -51,7 +51,7 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
 def check_invertible(family: Family, config: Config) -> None:
     """Raise ConfigError if the generator comes from a run that has fitted it to the frames of its own clip."""
     if isinstance(family.generator, FaceGenerator) and family.generator.is_fitted_to_clip:
-        finding = f"{config.family.generator} has the noise maps or the warp of one clip, and renders only that clip"
+        finding = f"{config.family.generator} has the detail or the warp of one clip, and renders only that clip"
         remedy = (
             "use it with its run's result.safetensors as codes, or read that run with tempcons.load. "
             "A run with inversion=pti gives a generator for other clips of the person"

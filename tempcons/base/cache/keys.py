@@ -66,7 +66,11 @@ def _hash_network(network: Any) -> str:
 
 
 def _plain_attributes(layer: Any) -> dict[str, Any]:
-    return {name: value for name, value in vars(layer).items() if isinstance(value, PLAIN) and name not in MODES}
+    """Return the attributes that are plain values, or that describe themselves."""
+    attributes = {name: value for name, value in vars(layer).items() if name not in MODES}
+    return {
+        name: value for name, value in attributes.items() if isinstance(value, PLAIN) or hasattr(value, "cache_key")
+    }
 
 
 def hash_array(array: np.ndarray) -> str:

@@ -10,13 +10,10 @@ from tempcons.base.settings import old_names as old
 from tempcons.base.settings.argument import Argument, is_within
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import TARGET
-from tempcons.base.settings.folders import folders_in
 from tempcons.errors import ConfigError, near_names
 
 # A whole value, and not a word of a text prompt or of a path.
 ONE_CHOICE = r"(?:(?<![\w ./\\-])|(?<=, ))\w+(?![\w ./\\-])"
-CHOOSE_INVERSION = ("inversion", f"inversion.{TARGET}", "family", "experiment", "local")
-PIVOTAL = "inversion.pivotal."
 DROPPED = Argument.parse("")
 OUR_TARGETS = {*old.EDITORS.values(), *old.INVERSIONS.values(), *old.FLOWS.values()}
 FLOW_SETTINGS = ("flow", "measuring_flow", "second_flow")
@@ -27,16 +24,13 @@ def is_gone(name: str) -> bool:
     return is_within(name, *old.GONE)
 
 
-def renew(arguments: Iterable[str], flags: Sequence[str] = ()) -> list[str]:
-    """Translate ``setting=value`` arguments to the current names. Hydra's ``flags`` may add config folders.
+def renew(arguments: Iterable[str]) -> list[str]:
+    """Translate ``setting=value`` arguments to the current names.
 
     A key that no file has any more gets ``++``, so that it reaches :func:`migrate`, which sees what was composed.
     """
     typed = [Argument.parse(text) for text in arguments]
     renamed = list(map(_renamed, typed))
-    sets_pivotal = any(argument.name.startswith(PIVOTAL) for argument in renamed)
-    if sets_pivotal and _inverts_jointly([*renamed, *map(Argument.parse, flags)]):
-        renamed = list(map(_as_learned_noise, renamed))
     current = []
     for before, after in zip(typed, renamed, strict=True):
         if after != before:
@@ -62,30 +56,6 @@ def _renamed(argument: Argument) -> Argument:
     choices = old.CHOICES.get(name.removesuffix(".stack"), {})
     value = re.sub(ONE_CHOICE, lambda word: choices.get(word[0], word[0]), value)
     return Argument(prefix, name, equals, value)
-
-
-def _inverts_jointly(arguments: Sequence[Argument]) -> bool:
-    """Whether the arguments compose the joint inversion, in every job of a sweep."""
-    from hydra.errors import HydraException
-
-    from tempcons.base.settings.hydra_internals import compose_privately, expand_jobs
-
-    chosen = [str(argument) for argument in arguments if argument.name in CHOOSE_INVERSION]
-    search_path = Catalogue(folders_in(list(map(str, arguments)))).search_path
-    try:
-        inversions = (compose_privately("config", [*search_path, *job]).inversion for job in expand_jobs(chosen))
-        return all("noise" in inversion and inversion.get(TARGET) != old.INVERSIONS["pti"] for inversion in inversions)
-    except HydraException:  # the run reports it
-        return False
-
-
-def _as_learned_noise(argument: Argument) -> Argument:
-    if not argument.name.startswith(PIVOTAL) or not argument.equals:
-        return argument
-    name = old.LEARNED_NOISE.get(argument.name.removeprefix(PIVOTAL))
-    if name is None:
-        return DROPPED
-    return argument._replace(prefix="++" if argument.prefix else "", name=f"inversion.noise.{name}")
 
 
 def _is_former_key(argument: Argument) -> bool:
@@ -192,11 +162,11 @@ def _migrate_inversion(values: dict[str, Any]) -> dict[str, Any] | str:
     method = values.get("pivot", "encoder") if name in names.values() else name
     if method == "optimization" and "projection" in values:
         method = {TARGET: old.INVERSIONS[method], "projection": values["projection"]}
-    if joint := {key: values[key] for key in ("codes", "noise") if values.get(key)}:
+    if joint := {key: values[key] for key in ("codes", "detail") if values.get(key) is not None}:
         method = {TARGET: old.INVERSIONS["joint"], "pivot": method, **joint}
     if values.get("pivotal"):
         method = {TARGET: old.INVERSIONS["pti"], "pivot": method, "pivotal": values["pivotal"]}
-    known = ("name", TARGET, "pivot", "projection", "codes", "noise", "pivotal", "network")
+    known = ("name", TARGET, "pivot", "projection", "codes", "detail", "pivotal", "network")
     for key in values:
         if key not in known:
             raise ConfigError("config", f"no setting inversion.{key}", near_names(str(key), known[2:]))

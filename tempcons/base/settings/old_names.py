@@ -32,7 +32,6 @@ GONE = {
     *_within("family", "alpha_interp crop_centre crop_fade crop_rule crop_scale encoders truncation"),
     *_within("family.flow", "preset upscale"),
     *_within("inversion", "growth codes.batch codes.growth codes.schedule"),
-    *_within("inversion.noise", "beta1 beta2 growth schedule"),
     *_within("inversion.pivotal", "beta2 codes_first codes_lr finest_ratio finest_size first_layer growth kernel_lr"),
     *_within(
         "inversion.pivotal", "lambda_sharp modulation_rate noise_beta1 noise_changes noise_lr noise_sizes schedule"
@@ -52,9 +51,11 @@ CHOICES = {
 }
 # Switches that were numbers. Any number above 0 turns them on.
 COUNTS = ("residual_motion",)
-# The joint inversion had a section ``pivotal``. These of its settings are in the section ``noise`` now.
-LEARNED_NOISE = {name: name for name in ("finest_ratio", "finest_size", "lambda_l2", "lambda_lpips", "steps")}
-LEARNED_NOISE |= {f"noise_{name}": name for name in ("changes", "lr", "sizes")}
+# The settings of the noise maps that the joint inversion fitted. Only a saved run may have them.
+FITTED_NOISE = (
+    *("inversion.noise", "budget.inversion.noise_steps"),
+    *_within("phase1 phase2 compare.phase1 compare.phase2 domain.tempcons.phase2", "noise_lr"),
+)
 # A saved run without any of these settings comes from a release in which family=mobile ran "joint" for "pti".
 SINCE_MOBILE_PTI = {"family.inversion.encoder", "budget.inversion.mobile_pivotal_steps"}
 # One without this setting comes from a release in which family.flow.updates didn't follow the weights.
@@ -110,7 +111,7 @@ TABLES = {"alpha", "lambda_r", "target_anchor", "target_data", *_within("phase1 
 # Saved runs have these values from before they included the family's calibration, so a repeat takes today's.
 NOT_RESTORED = ("domain.paper.phase2.lr",)
 # Saved runs have these from before the rates followed phase2.lr. Restored, they would keep a new phase2.lr from acting.
-FORMER_DEFAULTS = ('"${domain.tempcons.phase2.kernel_lr}"', '"${domain.tempcons.phase2.noise_lr}"')
+FORMER_DEFAULTS = ('"${domain.tempcons.phase2.kernel_lr}"',)
 # Keys that the metrics of tempcons steady keep, beside their current names.
 STEADY_METRICS = {"e_warp": "e_guided_1", "e_long": "e_guided_8"}
 # Arguments of python -m tempcons.sweep.

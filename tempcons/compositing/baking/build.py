@@ -21,7 +21,8 @@ from tempcons.compositing.baking.close_up import (
     render_close_up,
 )
 from tempcons.compositing.baking.glasses_fit import fit_glasses
-from tempcons.compositing.clip_layers import Blend, ClipLayer, Replacement, SceneLayers
+from tempcons.compositing.clip_layers import Background, Blend, ClipLayer, Replacement, SceneLayers
+from tempcons.compositing.fade_out import FadeOut
 from tempcons.compositing.image_ops import GRID, load_crop
 from tempcons.compositing.layer import Layer
 from tempcons.compositing.layers.accessory import Glasses
@@ -60,6 +61,7 @@ class LayerSource:
     spec: LayerSpec
     before: Rendering | None = None  # the frames without the edit that ``last`` is compared with; None: the edit's own
     shown: range | None = None  # the ids of the only frames that will be rendered; None for all
+    fade_out: FadeOut | None = None  # where a replacement leaves the frame as it is
 
 
 def make_layer(source: LayerSource, config: StitchConfig, context: Context, quick: bool = False) -> ClipLayer:
@@ -128,10 +130,14 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
             return kind.from_arrays(load(entry)), scene == target
 
         return SceneLayers(key, aligned, of_scene)
+
+    def as_layer(blends: Callable[[int], Iterator[Blend]], background: Background | None = None) -> Replacement:
+        return Replacement(key, aligned, partial(_with_fade_out, blends, source), background)
+
     if style:
         from_id = partial(style.head_blends, entries)
         background = style.render_frame if config.recolour else None
-        return Replacement(key, aligned, lambda first: from_id(aligned.frame_ids[first]), background)
+        return as_layer(lambda first: from_id(aligned.frame_ids[first]), background)
 
     def blends(first: int) -> Iterator[Blend]:
         start = max(0, int(np.searchsorted(edited.frame_ids, aligned.frame_ids[first], "right")) - 1)
@@ -142,9 +148,14 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         return (partial(_paste_faded, paste) for paste in islice(pastes, first - origin, None))
 
     if not config.recolour or spec.domain == "in":
-        return Replacement(key, aligned, blends)
+        return as_layer(blends)
     colours = replacement.style_colours(references.aligned.frames, after)
-    return Replacement(key, aligned, blends, lambda _, frame, amount: replacement.map_colours(colours, frame, amount))
+    return as_layer(blends, lambda _, frame, amount: replacement.map_colours(colours, frame, amount))
+
+
+def _with_fade_out(blends: Callable[[int], Iterator[Blend]], source: LayerSource, first: int) -> Iterator[Blend]:
+    for index, blend in enumerate(blends(first), first):
+        yield blend if source.fade_out is None else source.fade_out.applied(blend, source.geometry, index)
 
 
 def _bake_scene(

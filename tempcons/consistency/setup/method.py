@@ -208,7 +208,7 @@ def build_method(
         raise ConfigError("config", f"anchor = {anchor} is not a frame", f"the frames are {ids[0]} to {ids[-1]}")
     limit_threads(trainer.num_threads)
     device = pick_device(trainer, family)
-    adapted = adapt_generator(generator, codes, sample_codes, device)
+    adapted = adapt_generator(generator, codes, sample_codes, device).following(codes)
     check_trainable(adapted, settings.phase, trainer)
     source_frames = None if source is None else checked_source(source(adapted), len(codes), adapted)
 

@@ -26,7 +26,7 @@ STARTING = ("mapper", "mapper_init")
 # They act before or after the steps of a phase.
 OUTSIDE_TRAINING = ("alpha", "lambda_rf", "lambda_target", "min_sharpness", "residual_motion", "typical_anchor")
 LENGTHS = tuple(f"{phase}.{name}" for phase in PHASE_NAMES for name in ("epochs", "steps"))
-# The values that the budget and the domain give a recipe. Two rates are left out, as they follow phase2.lr.
+# The values that the budget and the domain give a recipe. The kernels' rate follows phase2.lr, and is left out.
 DEFAULT_OF = re.compile(r"(budget\.(in|out|mesh)|domain(\.mesh)?\.\w+)\.(?P<setting>(phase[12]\.)?(?!\w+_lr)\w+)")
 NO_NEIGHBOURS = "needs neighbouring frames and their source, and these phases get only reference frames or no source"
 
@@ -132,7 +132,7 @@ def _of_skipped_phases(phase: str, plans: Sequence[PhasePlan]) -> Iterator[Findi
 def _replacements(planned: PlannedPhases) -> Iterator[Finding]:
     """Yield the settings whose value isn't possible, with the value that the phases take."""
     wanted = planned.recipe
-    start = possible_recipe(wanted, planned.video.can_follow_source).mapper_init
+    start = possible_recipe(wanted, planned.video).mapper_init
     if start != wanted.mapper_init:
         if wanted.mapper == "levels" or wanted.mapper_init == "random":
             obstacle = f"mapper={wanted.mapper} has no such start"
@@ -152,7 +152,7 @@ def _replacements(planned: PlannedPhases) -> Iterator[Finding]:
 
 def _of_start(planned: PlannedPhases) -> Iterator[Finding]:
     wanted = planned.recipe
-    start = possible_recipe(wanted, planned.video.can_follow_source).mapper_init
+    start = possible_recipe(wanted, planned.video).mapper_init
     if start != "calm":
         yield ["calm_lr_factor"], f"phase 1 doesn't start at the calm codes, but as with mapper_init={start}"
     if wanted.mapper != "levels":
@@ -212,10 +212,8 @@ def _of_optimiser(plan: PhasePlan, planned: PlannedPhases, trainer: TrainerConfi
     wanted = getattr(planned.recipe, phase)
     frames = planned.video.frames
     if phase == "phase1":
-        yield ["phase1.kernel_lr", "phase1.noise_lr"], "phase 1 trains neither kernels nor noise maps"
-    elif not planned.video.has_moving_noises:
-        yield ["phase2.noise_lr"], "the generator has no moving noise maps; inversion=joint fits them"
-    if phase == "phase2" and not planned.video.has_kernels:
+        yield ["phase1.kernel_lr"], "phase 1 trains no kernels"
+    elif not planned.video.has_kernels:
         yield ["phase2.kernel_lr"], "the tuned layers have no kernels of a size that Muon trains"
     if wanted.steps is None:
         names = [f"{phase}.{name}" for name in ("growth", "divide_steps", "repeat_pairs")]

@@ -28,6 +28,9 @@ class Inversion(ABC):
         True
     """
 
+    # Where the frame's edge cuts the crop, FFHQ's padding also blurs the picture near that edge. Encoders expect that.
+    blurs_frame_edge = True
+
     @property
     def encoder(self) -> str | None:
         """The name of the encoder that the family loads for this method, if any."""
@@ -50,5 +53,5 @@ class Inversion(ABC):
         return cached_codes(aligned, lambda frames: self.encode(frames, context), component_key(self), context)
 
     def for_references(self) -> Inversion:
-        """Return the method for layers on the mesh. These are ratios of two renders, in which detail cancels."""
+        """Return the method for layers on the mesh. These are ratios of two renders, in which small errors cancel."""
         return self

@@ -14,13 +14,14 @@ from tempcons.base.frames import Frames
 from tempcons.editing.inversion.frame_data import frame_loader
 from tempcons.editing.inversion.joint_codes import Pass, project_clip, resume_draft
 from tempcons.editing.inversion.latents import Latents
-from tempcons.editing.inversion.learned_noise import fit_noise
 from tempcons.editing.inversion.pivotal import PivotalTuning
-from tempcons.editing.inversion.settings import JointConfig, NoiseConfig, PivotalConfig
+from tempcons.editing.inversion.settings import JointConfig, PivotalConfig
 from tempcons.errors import ConfigError, NotCachedError
 from tempcons.faces.aligned import Aligned
+from tempcons.networks.clip_detail import ClipDetail, DetailedGenerator, DetailNetworks
 from tempcons.networks.context import Context
 from tempcons.networks.family import Family
+from tempcons.networks.frame_keys import with_keys
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.training.fit import fit
 from tempcons.networks.training.settings import steps_for
@@ -28,6 +29,7 @@ from tempcons.networks.weights.stored import save_codes, save_generator, saved_c
 
 BATCH = 8
 CODES_FILE = "codes.safetensors"
+GENERATOR_FILE = "generator.safetensors"
 
 Encode = Callable[[Frames], Tensor]  # aligned frames to codes (T, L, D)
 
@@ -87,47 +89,30 @@ def _latents(folder: Path, aligned: Aligned, family: Family) -> Latents:
     return Latents(saved_codes(folder / CODES_FILE), aligned.frame_ids, family.generator)
 
 
-def with_learned_noise(latents: Latents, frames: Frames, config: NoiseConfig, context: Context) -> Latents:
-    """Fit the noise maps of a copy of the generator, and the last row of the codes, which drives them."""
-
-    def fit_copy(folder: Path) -> tuple[Tensor, ImageGenerator]:
-        generator = copy.deepcopy(context.family.stylegan("inversion.noise"))
-        return fit_noise(generator, latents.codes, frames, config, context, folder), generator
-
-    return _fitted(latents, frames, fit_copy, {"noise": asdict(config)}, context)
+def with_detail(latents: Latents, frames: Frames, family: Family) -> Latents:
+    """Give each code the noise maps of its frame, if the family has a detail encoder."""
+    proxy = family.thumbnails(latents.generator)
+    if proxy is None or family.detail_encoder is None:
+        return latents
+    numbers = torch.arange(len(frames))
+    codes = with_keys(latents.codes, numbers)
+    networks = copy.deepcopy(DetailNetworks(family.detail_encoder, proxy))  # stages move the family's between devices
+    generator = DetailedGenerator.of(proxy.generator, ClipDetail(networks, frames, numbers, codes))
+    return Latents(codes, latents.frame_ids, generator)
 
 
 def with_pivotal_tuning(latents: Latents, frames: Frames, config: PivotalConfig, context: Context) -> Latents:
-    """Tune the weights of a copy of the generator."""
-
-    def fit_copy(folder: Path) -> tuple[Tensor, ImageGenerator]:
-        return latents.codes, tune(latents, frames, config, context, folder)
-
-    return _fitted(latents, frames, fit_copy, {"pivotal": asdict(config), "generator": latents.generator}, context)
-
-
-def _fitted(
-    latents: Latents,
-    frames: Frames,
-    fit_copy: Callable[[Path], tuple[Tensor, ImageGenerator]],
-    settings: dict[str, Any],
-    context: Context,
-) -> Latents:
-    """Cache a generator that is fitted to the frames, and the last row of its codes; the other rows don't change."""
+    """Tune the weights of a copy of the generator. Cached."""
     family = context.family
 
     def make(folder: Path) -> None:
         family.to_device()
-        codes, generator = fit_copy(folder)
-        save_codes(folder / "last_row.safetensors", codes[:, -1:])
-        save_generator(folder / "generator.safetensors", generator, family.generator)
+        save_generator(folder / GENERATOR_FILE, tune(latents, frames, config, context, folder), latents.generator)
 
-    depends = {"codes": latents.codes, "frames": frames, "trainer": context.trainer.alone(), "seed": context.seed}
-    depends |= settings | family.cache_key("networks", "perceptual")
+    depends = {"latents": latents, "frames": frames, "pivotal": asdict(config), "seed": context.seed}
+    depends |= {"trainer": context.trainer.alone(), **family.cache_key("networks", "perceptual")}
     folder = context.cache.get("invert", depends, make, resumable=True)
-    codes = torch.cat([latents.codes[:, :-1], saved_codes(folder / "last_row.safetensors")], 1)
-    generator = saved_generator(folder / "generator.safetensors", family.generator)
-    return Latents(codes, latents.frame_ids, generator)
+    return replace(latents, generator=saved_generator(folder / GENERATOR_FILE, latents.generator))
 
 
 @torch.no_grad()

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from tempcons.base.cache import component_key
 from tempcons.editing.inversion.interface import Inversion
-from tempcons.editing.inversion.settings import JointConfig, NoiseConfig, PivotalConfig, ProjectionConfig
+from tempcons.editing.inversion.settings import JointConfig, PivotalConfig, ProjectionConfig
 from tempcons.errors import ConfigError, near_names
 from tempcons.networks.weights.registry import find_file, is_path
 from tempcons.networks.weights.settings import ENCODERS
@@ -75,25 +75,24 @@ class PivotedInversion(Inversion):
 
 @dataclass(frozen=True)
 class Joint(PivotedInversion):
-    """Jointly optimised codes, then fitted noise maps. Either step is skipped if its settings are None."""
+    """Jointly optimised codes, and the noise maps with which each renders its own frame."""
 
-    codes: JointConfig | None = None
-    noise: NoiseConfig | None = None
+    codes: JointConfig | None = None  # None keeps the pivot's codes
+    detail: bool = True  # without the maps, or on a generator that has no detail encoder, the codes render alone
+    blurs_frame_edge = False
 
     def invert(self, aligned: Aligned, context: Context, draft: bool = False) -> Latents:
-        from tempcons.editing.inversion.invert import joint_codes, with_learned_noise
+        from tempcons.editing.inversion.invert import joint_codes, with_detail
 
         if self.codes is None:
             latents = self.pivot.invert(aligned, context, draft)
         else:
             encode = partial(self.encode, context=context)
             latents = joint_codes(aligned, encode, component_key(self.pivot), self.codes, context, draft)
-        return latents if draft or not self.noise else with_learned_noise(latents, aligned.frames, self.noise, context)
+        return with_detail(latents, aligned.frames, context.family) if self.detail else latents
 
     def for_references(self) -> Joint:
-        codes = self.codes and replace(self.codes, steps=math.ceil(self.codes.steps / 2))
-        noise = self.noise and replace(self.noise, steps=math.ceil(self.noise.steps / 3), finest_ratio=0.0)
-        return replace(self, codes=codes, noise=noise)
+        return replace(self, codes=self.codes and replace(self.codes, steps=math.ceil(self.codes.steps / 2)))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -109,13 +108,11 @@ class PTI(PivotedInversion):
         return latents if draft else with_pivotal_tuning(latents, aligned.frames, self.pivotal, context)
 
 
-def may_fit_noise(inversion: Inversion) -> bool:
-    """Return whether an inversion may give the generator moving noise maps. A user's own class may."""
-    if type(inversion) is Joint and inversion.noise is not None:
-        return True
-    if type(inversion) is Joint or type(inversion) is PTI:
-        return may_fit_noise(inversion.pivot)
-    return type(inversion) not in (Encoder, Projection)
+def adds_detail(inversion: Inversion) -> bool:
+    """Return whether a bundled method gives each frame its own detail, if the generator has a detail encoder."""
+    if isinstance(inversion, PTI):
+        return adds_detail(inversion.pivot)
+    return isinstance(inversion, Joint) and inversion.detail
 
 
 def inversion_name(inversion: Inversion) -> str:

@@ -72,7 +72,8 @@ class PivotalTuning(PartialCheckpointModule):
     def local_regularisation(self, codes: Tensor) -> Tensor:
         """Compute L_r at one code near each pivot. Source: Roich et al. 2021, Section 3.3."""
         random = torch.Generator().manual_seed(self.seed * 1_000_003 + self.global_step)
-        near = nearby_codes(codes, self.sample_codes(len(codes), random).to(codes), self.alpha_interp)
+        sampled = self.sample_codes(len(codes), random).to(codes)
+        near = nearby_codes(self.generator.plain_codes(codes), sampled, self.alpha_interp)
         with torch.no_grad():
             old = self.original.synthesis(near, "none")
         new = self.generator.synthesis(near, "none")

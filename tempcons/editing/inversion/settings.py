@@ -24,30 +24,6 @@ class JointConfig:
 
 
 @dataclass(frozen=True)
-class NoiseConfig:
-    """Per-channel noise maps of the generator, fitted to the detail that codes can't reproduce."""
-
-    steps: int  # optimiser steps for a clip of 32 frames
-    sizes: list[int]  # resolutions in px of the layers whose noise is learned
-    # motion components of the noise maps (more in a long clip); unused if the generator reads all rows of the codes
-    changes: int
-    finest_size: int  # resolution in px of a layer whose noise is fitted on its own, after the others
-    finest_ratio: float  # steps for the finest layer as a multiple of ``steps``, for any clip length; 0 skips it
-    lr: float  # peak learning rate of Adam
-    # weights of squared error and LPIPS
-    lambda_l2: float
-    lambda_lpips: float
-
-    def __post_init__(self) -> None:
-        _check_numbers("inversion.noise", self, ("steps",))
-
-    @property
-    def finest_steps(self) -> int:
-        """The number of steps in which the finest noise is fitted on its own."""
-        return round(self.finest_ratio * self.steps)
-
-
-@dataclass(frozen=True)
 class PivotalConfig:
     """Pivotal tuning of the generator's weights (Roich et al. 2021) on the whole clip."""
 

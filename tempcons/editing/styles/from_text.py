@@ -15,7 +15,6 @@ from torch import Tensor
 from tempcons.base.resample import Window
 from tempcons.compositing.style_layer.frame_filter import CROP_PX
 from tempcons.editing.editor_settings import TrainedEditor
-from tempcons.editing.inversion.learned_noise import BETAS
 from tempcons.editing.styles.generated import GeneratedPeople, NoisyGenerator, blinks, generate_people
 from tempcons.editing.styles.likeness import (
     FaceView,
@@ -40,6 +39,7 @@ CLOSED_STRENGTHS = 1.8, 2.5  # the strengths of the direction "closed_eyes" at w
 SPEECH_STRENGTHS = -0.3, 1.0  # those of the direction "surprised", which opens the mouth
 FRACTION_IN_CODE = 0.2, 1.0  # the range of the fraction of an expression that the code has
 NOISE_STEPS, NOISE_LR = 10, 0.02  # of fitting the noise maps to the rest of the expression
+BETAS = 0.8, 0.9  # Adam's, which are low because there are few steps
 WHITE_QUANTILE, MAX_GAIN = 0.99, 3.0  # CLIP's crop is brightened until this quantile is white, by at most this factor
 # The weights of the losses, relative to the directional loss of one CLIP model.
 LAMBDA_OUTSIDE, LAMBDA_TONE, LAMBDA_GRID = 2.0, 1.0, 15.0

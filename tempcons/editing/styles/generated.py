@@ -5,7 +5,6 @@ sit in dim rooms, and an inversion keeps much of them in per-channel noise maps.
 """
 
 import copy
-from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -23,7 +22,7 @@ from tempcons.compositing.style_layer.frame_filter import CROP_PX
 from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.networks.context import Context
 from tempcons.networks.family import load_own_encoder
-from tempcons.networks.generator import FaceGenerator, noise_at
+from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
 from tempcons.networks.weights.assets import load_asset
 from tempcons.networks.weights.stored import save_codes, saved_codes
@@ -89,12 +88,14 @@ class NoisyGenerator(nn.Module):
         for maps, (plain, field) in zip(self.maps, self.fields, strict=True):
             maps.data = field.roll(person, -1).add_(plain).to(maps)
 
-    def select_inverted(self, noises: Sequence[Tensor], code: Tensor) -> None:
-        """Set the noise that a clip's generator, whose ``const_noises`` are given, has for a code (1, L, D)."""
-        learned = {noise.shape[1]: noise for noise in noises}  # a plain map is (1, 1, H, W)
+    @torch.no_grad()
+    def select_inverted(self, inverted: FaceGenerator, code: Tensor) -> None:
+        """Set the noise that a clip's generator has for a code (1, L, D)."""
+        noises = inverted.noises_of(code.to(self.network.input.input))
+        per_channel = {noise.shape[2]: noise for noise in noises if noise is not None and noise.shape[1] > 1}
         for maps, (plain, _) in zip(self.maps, self.fields, strict=True):
-            noise = learned.get(maps.shape[1])
-            values = plain if noise is None else noise_at(noise, code[:, -1].to(noise)).permute(0, 2, 3, 1)
+            noise = per_channel.get(maps.shape[1])
+            values = plain if noise is None else noise.permute(0, 2, 3, 1)
             maps.data = values.expand_as(maps).contiguous().to(maps)
 
     def copy_noise(self, other: "NoisyGenerator") -> None:

@@ -20,13 +20,13 @@ from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.styles.generated import NoisyGenerator
 from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.networks.context import Context
-from tempcons.networks.generator import require_stylegan
+from tempcons.networks.generator import FaceGenerator, require_stylegan
 
 OPEN_FRAMES, CLOSED_FRAMES = 16, 4  # the most frames with open and with closed eyes that are taken from a clip
 
 
 class InvertedClip(NamedTuple):
-    """An inversion, with its noise maps as a style gets them, and for each code whether the eyes are closed."""
+    """An inversion, and for each code whether the eyes are closed."""
 
     latents: Latents
     is_closed: np.ndarray  # (T,) bool
@@ -36,7 +36,7 @@ class InvertedFrame(NamedTuple):
     """One frame of an inverted clip."""
 
     code: Tensor  # (1, L, D)
-    noises: list[Tensor]  # the noise maps of the clip's generator
+    generator: FaceGenerator  # the clip's, which gives the code its noise maps
     blinks: bool
 
 
@@ -51,13 +51,14 @@ def choose_frames(clip: InvertedClip) -> list[InvertedFrame]:
     """Return the most diverse frames with open eyes, and frames from across the blinks."""
     codes = clip.latents.codes
     is_closed = clip.is_closed
-    noises = require_stylegan(clip.latents.generator, "a style").const_noises()
+    generator = require_stylegan(clip.latents.generator, "a style")
     opened = np.flatnonzero(~is_closed)
     closed = np.flatnonzero(is_closed)
-    chosen = opened[farthest_point_sample(codes[opened].flatten(1), OPEN_FRAMES)].tolist() if len(opened) else []
+    rows = generator.plain_codes(codes[opened]).flatten(1)
+    chosen = opened[farthest_point_sample(rows, OPEN_FRAMES)].tolist() if len(opened) else []
     if len(closed):
         chosen += closed[evenly_spaced(len(closed), CLOSED_FRAMES)].tolist()
-    return [InvertedFrame(codes[[index]], noises, bool(is_closed[index])) for index in sorted(chosen)]
+    return [InvertedFrame(codes[[index]], generator, bool(is_closed[index])) for index in sorted(chosen)]
 
 
 def render_inverted(clips: Sequence[InvertedClip], context: Context) -> InvertedPeople:
@@ -69,7 +70,7 @@ def render_inverted(clips: Sequence[InvertedClip], context: Context) -> Inverted
     def make(folder: Path) -> None:
         generator = NoisyGenerator(family.stylegan("a style")).to(family.device)
         for number, frame in enumerate(track(frames, "rendering the clip's faces", len(frames))):
-            generator.select_inverted(frame.noises, frame.code)
+            generator.select_inverted(frame.generator, frame.code)
             AlignedPortrait.of(generator.render(frame.code.to(family.device))).save(folder, number)
 
     depends = {"frames": frames, "generator": family.generator}

@@ -82,7 +82,7 @@ class PeopleTraining(PartialCheckpointModule):
             if is_inverted:
                 index = int(np.random.default_rng([self.seed, number]).integers(len(self.inverted)))
                 frame = self.inverted.frames[index]
-                self.generator.select_inverted(frame.noises, frame.code)
+                self.generator.select_inverted(frame.generator, frame.code)
                 return frame.code.to(self.device), self.inverted[index]
         number %= len(self.codes)
         self.generator.select(number)

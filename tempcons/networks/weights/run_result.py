@@ -17,8 +17,9 @@ from torch import Tensor, nn
 from tempcons.errors import InputError
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.module_copy import COMPILED_MODULE
+from tempcons.networks.weights.stored_detail import Generator, with_stored_detail
 
-FORMAT = 1
+FORMAT = 2
 HEADER_KEY = "tempcons"
 WEIGHTS = "weights."
 # The size of an unchanged weight may differ by this fraction, because loading rounds differently on another machine.
@@ -62,9 +63,14 @@ class ResultFile:
         names = [name for name in self.tensors if name.startswith(WEIGHTS)]
         return _with_plain_names({name.removeprefix(WEIGHTS): self.tensors[name] for name in names})
 
-    def load_into(self, original: nn.Module) -> None:
-        """Give the original generator the tuned weights, and freeze it; InputError if it is another generator."""
+    def tuned(self, original: Generator) -> Generator:
+        """Return the frozen generator of the result. It takes over the original's weights, and changes them.
+
+        Raises:
+            InputError: the result was made with another generator.
+        """
         changed = self.changed_weights()
+        original = with_stored_detail(original, changed)
         if isinstance(original, FaceGenerator):
             original.adopt_buffers(changed)
             original.late_fields = self.header["late_fields"] or original.late_fields
@@ -72,7 +78,7 @@ class ResultFile:
             finding = f"{self.path} was made with another generator: {problem}"
             raise InputError("load", finding, "pass the one that the run started from, with its weights, as generator=")
         original.load_state_dict(changed, strict=False)
-        original.requires_grad_(False).eval()
+        return original.requires_grad_(False).eval()
 
 
 def holds_result(path: Path) -> bool:

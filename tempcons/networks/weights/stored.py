@@ -32,10 +32,10 @@ def saved_codes(path: Path) -> Tensor:
 
 
 def save_generator(path: Path, generator: ImageGenerator, base: ImageGenerator | None = None) -> None:
-    """Write the weights that differ from ``base``, fitted noise in half precision, and a bundled network's settings."""
+    """Write the weights that differ from ``base``, and a bundled network's settings."""
     base_state = {} if base is None else base.state_dict()
     changed = {
-        name: value.half() if name.startswith("noises.") and value.shape[1] > 1 else value.clone()  # may be tied
+        name: value.clone()  # may be tied
         for name, value in generator.state_dict().items()
         if name not in base_state or not value.cpu().equal(base_state[name].cpu())
     }
@@ -45,7 +45,7 @@ def save_generator(path: Path, generator: ImageGenerator, base: ImageGenerator |
 def saved_generator(path: Path, base: ImageGenerator | None = None) -> ImageGenerator:
     """Load a generator written by :func:`save_generator` with this ``base``: on the CPU, frozen, in evaluation mode.
 
-    A network that isn't bundled is a copy of the base.
+    A network that isn't bundled, or that has a clip's detail, is a copy of the base.
     """
     changed, config = load_state(path)
     tensors = ({} if base is None else base.state_dict()) | changed

@@ -44,6 +44,8 @@ def trivial_controls(edited: EditedCrops, context: Context) -> dict[str, Frames]
 
     def make(folder: Path) -> None:
         codes = torch.cat([smooth_codes(edited.codes[scene]) for scene in scenes])
+        if edited.generator.spare_row:  # each frame keeps its own detail
+            codes[:, -1] = edited.codes[:, -1]
         render_frames(edited.generator, codes, folder / "smoothed_codes.npy", family.device)
         family.to_device()
         flow_args = family.measuring_flow, family.device

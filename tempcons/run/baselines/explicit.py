@@ -28,6 +28,6 @@ def optimise_codes(phases: Phases, lr: float, folder: Path) -> Tensor:
     recipe = phases.recipe
     codes = phases.video.codes
     free = replace(phases, recipe=replace(recipe, alpha=1.0, thumbnails=False, phase1=replace(recipe.phase1, lr=lr)))
-    module = free.latent_phase(FreeResiduals(codes))
+    module = free.latent_phase(FreeResiduals(phases.video.generator.to_rows(codes)))
     free.fit(module, folder)
     return module.refine(codes)

@@ -16,6 +16,7 @@ from tempcons.consistency.settings import Recipe
 from tempcons.consistency.stage_names import COMPARISONS, CONTROLS, STAGES
 from tempcons.editing.config import EditConfig
 from tempcons.editing.inversion.latents import Latents
+from tempcons.editing.kept_detail import detail_weight
 from tempcons.editing.load import load_edit
 from tempcons.editing.parse import parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
@@ -89,7 +90,8 @@ class EditBaseline(Baseline):
 
         @torch.no_grad()
         def make(folder: Path) -> dict[str, Any]:
-            codes, generator = edit.apply(latents.codes, latents.generator)
+            faded = latents.generator.with_detail_weight(detail_weight(self.edit, latents, family))
+            codes, generator = edit.apply(latents.codes, faded)
             render_frames(generator, codes, folder / "frames.npy", family.device)
             return {"weights": edit.files}
 

@@ -30,7 +30,7 @@ def generator_drift(edited: EditedCrops, tuned: Rendering, context: Context) -> 
         def distance(code: Tensor) -> Tensor:
             return family.perceptual(*(generator.synthesis(code, "none").clamp(-1, 1) for generator in generators))
 
-        held_out = nearby_codes(codes, sampled, family.alpha_interp)
+        held_out = nearby_codes(edited.generator.plain_codes(codes), sampled, family.alpha_interp)
         distances = list(tuned.generator.map_batches(distance, held_out, family.device))
         for generator in generators:
             generator.cpu()

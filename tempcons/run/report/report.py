@@ -194,7 +194,10 @@ def metrics_document(run: Run) -> dict[str, Any]:
     full = {"full_frames": run.face} if run.full else {}
     document = {**summaries, "controls": controls, **full, "conditions": run.conditions}
     if run.reconstruction:
-        document["reconstruction"] = run.reconstruction.metrics | {"is_poor": run.reconstruction.is_poor}
+        document["reconstruction"] = run.reconstruction.metrics | {
+            "is_poor": run.reconstruction.is_poor,
+            "failures": run.reconstruction.failures,
+        }
     return document
 
 

@@ -13,18 +13,24 @@ from tempcons.run.person import Person
 log = logging.getLogger(__name__)
 
 REMEDIES = {
-    "joint": "Raise inversion.codes.steps and inversion.noise.steps, or choose frames with less motion",
+    "joint": "Raise inversion.codes.steps",
     "pti": "Raise inversion.pivotal.steps",
 }
 FIT_GENERATOR = "Use an inversion that fits the generator to the person, such as inversion=joint or inversion=pti"
 
 
 def with_reconstruction(person: Person, config: Config, context: Context) -> Person:
-    """Measure a person's reconstruction, and warn if it is poor. A draft has none, nor has an edit without codes."""
+    """Measure a person's reconstruction, and warn if it fails. A draft has none, nor has an edit without codes.
+
+    Where the frames' own detail fails, nothing else would help, so the delivered video fades to the source there.
+    """
     if config.draft or not config.generated_parts:
         return person
-    reconstruction = measure_reconstruction(person.latents, person.inverted.frames, context)
-    if reconstruction.is_poor:
-        remedy = REMEDIES.get(inversion_name(config.inversion), FIT_GENERATOR)
-        log.warning("%s %s; %s", reconstruction.describe(), remedy, WATCH_RECONSTRUCTION)
+    reconstruction = measure_reconstruction(person.latents, person.geometry.select(person.inverted_indices), context)
+    name = inversion_name(config.inversion)
+    has_detail = name == "joint" and person.latents.generator.detail_weight is not None
+    is_faded = has_detail and config.composites and "replacement" in config.layer_kinds
+    reconstruction = replace(reconstruction, is_faded=is_faded)
+    if reconstruction.is_poor or (reconstruction.failures and not is_faded):
+        log.warning("%s %s; %s", reconstruction.describe(), REMEDIES.get(name, FIT_GENERATOR), WATCH_RECONSTRUCTION)
     return replace(person, reconstruction=reconstruction)

@@ -75,7 +75,9 @@ def composited_references(person: Person, composited: Clip, context: Context) ->
     latents = person.latents
     references = composited.at(person.inverted.frame_ids)
     key = make_key("composited", {"clip": references, "aligned": aligned})
-    crops = replace(aligned, frames=crops_of(references, aligned.quads, context.family.size), key=key)
+    crops = replace(
+        aligned, frames=crops_of(references, aligned.quads, context.family.size, aligned.blurs_edge), key=key
+    )
     unedited = Rendering(codes=latents.codes, generator=latents.generator, frames=aligned.frames)
     edited = replace(unedited, frames=store_crops(crops, context.cache).frames)
     return PhaseResults(EditedCrops.of(edited, unedited, aligned, domain="in"), {})

@@ -24,6 +24,7 @@ from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.migration import is_gone, renew, with_current_targets
 from tempcons.base.settings.old_names import (
     CHOICES,
+    FITTED_NOISE,
     FORMER_DEFAULTS,
     INVERSIONS,
     NOT_RESTORED,
@@ -99,7 +100,8 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     changed = [setting_name(argument) for argument in typed]
 
     overrides = [_with_moved_files(override, saved) for override in renew(_overrides_that_ran(saved))]
-    overrides += _former_updates(saved)
+    fitted_noise = _fitted_noise_settings(saved)
+    overrides = [*_without(overrides, fitted_noise), *_former_updates(saved)]
     before = _first_job(overrides, saved)
     if choices := _changed_choices(saved, overrides, before["hydra"]["runtime"]["choices"]):
         overrides = [*choices, *overrides]
@@ -109,7 +111,7 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     # A group such as recipe sets values under other names than its own.
     changed += [name for name, _ in _differences(before, after)]
     skipped = [*changed, *swept_settings(overrides), *NOT_IN_KEY, *_replaced_groups(saved), "edit.description"]
-    skipped += NOT_RESTORED
+    skipped += [*NOT_RESTORED, *fitted_noise]
     restored = [override for _, override in _differences(*with_current_targets([saved.values, before]))]
     restored = [override for override in restored if not override.endswith(FORMER_DEFAULTS)]
     restored = renew(_without([*restored, *_moved_files(saved)], skipped))
@@ -176,6 +178,17 @@ def _overrides_that_ran(saved: SavedRun) -> list[str]:
     choosing = ("inversion", "inversion.name", f"inversion.{TARGET}")
     others = [override for override in saved.overrides if setting_name(override) not in choosing]
     return ["inversion=joint", *others]
+
+
+def _fitted_noise_settings(saved: SavedRun) -> list[str]:
+    """Return the names of the settings that fitted noise maps had, and say so if the run has fitted any."""
+    inversion = saved.values.get("inversion", {})
+    in_pivotal = bool((inversion.get("pivotal") or {}).get("noise_sizes"))  # their place in the first releases
+    names = [*FITTED_NOISE, *(["inversion.pivotal"] if in_pivotal else [])]
+    if in_pivotal or "noise" in inversion or _without(saved.overrides, names) != saved.overrides:
+        message = "inversion.noise and noise_lr are dropped: inversion=joint gives each frame its own noise maps now"
+        print(f"{message}, so the frames will differ from the saved ones", file=sys.stderr)
+    return names
 
 
 def _former_updates(saved: SavedRun) -> list[str]:

@@ -17,7 +17,7 @@ from tempcons.compositing.reference_frames import select_references
 from tempcons.compositing.settings import StitchConfig
 from tempcons.consistency.edited_video import Rendering
 from tempcons.editing.config import EditConfig
-from tempcons.editing.kept_noise import change_at_strength_1, generator_for_edit
+from tempcons.editing.kept_detail import change_at_strength_1, detail_weight
 from tempcons.editing.load import load_edit
 from tempcons.faces.attributes import TAKE_OFF
 from tempcons.faces.edited_crops import EditedCrops
@@ -33,7 +33,7 @@ from tempcons.run.preflight import fetch_files
 from tempcons.studio.filters.filter import Filter
 from tempcons.video.clip import read_clip
 
-NOISE_STEP = 0.25  # the noise is computed for multiples of this strength, so nearby slider values share it
+FADE_STEP = 0.25  # the detail is faded for multiples of this strength, so nearby slider values share it
 CACHED = 8  # this many intermediate results of each kind are kept, which is more than a stack has layers
 
 
@@ -96,13 +96,13 @@ class FrameEditor:
         """Render one aligned frame without and with an edit."""
         family = self.context.family
         aligned = person.aligned.select([index])
-        steps = [copysign(ceil(abs(part.strength) / NOISE_STEP) * NOISE_STEP, part.strength) for part in edit.parts]
+        steps = [copysign(ceil(abs(part.strength) / FADE_STEP) * FADE_STEP, part.strength) for part in edit.parts]
         parts = [replace(part, strength=strength) for part, strength in zip(edit.parts, steps, strict=True)]
         rounded = replace(edit, strength=1.0, stack=parts)
         codes = person.latents.codes[[index]]
-        generator = self._cached(
-            "noise", parts, lambda: generator_for_edit(rounded, self.person.latents, family, self._clip_change)
-        )
+        latents = self.person.latents
+        weight = self._cached("weight", parts, lambda: detail_weight(rounded, latents, family, self._clip_change))
+        generator = latents.generator.with_detail_weight(weight)
         before = self._cached("frame", (aligned.frame_ids, parts), lambda: _render(generator, codes, family.device))
         unedited = Rendering(codes=codes, generator=generator, frames=before)
         edits = [load_edit(part, family) for part in edit.parts]

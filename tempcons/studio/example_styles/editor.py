@@ -67,7 +67,6 @@ class LearnedStyle(Style):
     faces: int  # the number of generated people in the first training, whose targets are in the cache
 
     def adapt(self, latents: Latents, geometry: Geometry, context: Context, folder: Path | None = None) -> Editor:
-        from tempcons.editing.kept_noise import with_style_noise
         from tempcons.editing.styles.file import read_style
         from tempcons.editing.styles.inverted import InvertedClip
         from tempcons.faces.openings import closed_eyes, lid_gaps
@@ -76,7 +75,7 @@ class LearnedStyle(Style):
         if not self.steps:
             return Style(file=self.file)
         start = read_style(self.find_weights()[0], context.family.name)
-        clips = [InvertedClip(with_style_noise(latents, context.family), closed_eyes(lid_gaps(geometry.points)))]
+        clips = [InvertedClip(latents, closed_eyes(lid_gaps(geometry.points)))]
         learned = learn_style(Path(self.examples).expanduser(), self.steps, context, self.faces, start, clips=clips)
         return Style(file=_deliver(learned, folder, is_final=True))
 
