@@ -22,9 +22,7 @@ from tempcons.run.config import Config
 pytestmark = pytest.mark.slow
 
 EDITS = {"default": [], "sketch": ["edit=nada_sketch"], "zombie": ["edit=nada_zombie"]}
-ONE_STEP = [f"{fit}.steps=1" for fit in ("inversion.codes", "inversion.noise", "phase1", "phase2")] + [
-    "phase1.epochs=1"
-]
+ONE_STEP = [f"{fit}.steps=1" for fit in ("inversion.codes", "phase1", "phase2")] + ["phase1.epochs=1"]
 
 
 def documented_settings() -> list[str]:
@@ -72,8 +70,7 @@ def stage(folder: Path, name: str) -> tuple[dict, np.ndarray]:
 def test_a_cpu_repeats_the_run_of_a_gpu(tmp_path):
     """With small random networks."""
     clip, points = face_clip(tmp_path, 2)
-    noise = "inversion.noise.sizes=[16]", "inversion.noise.finest_size=8"
-    settings = f"clip.path={clip}", f"align.landmarks_path={points}", *noise, *EDITS["default"]
+    settings = f"clip.path={clip}", f"align.landmarks_path={points}", *EDITS["default"]
     with random_weights(tmp_path / "weights"):
         run(tmp_path / "cpu", *settings, *documented_settings())
         with a_gpu():

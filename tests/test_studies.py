@@ -101,7 +101,7 @@ def test_a_poor_reconstruction_is_reported_and_can_be_watched(command):
 
 
 def test_a_joint_inversion_is_good_and_its_generator_needs_its_codes(command):
-    steps = "inversion.codes.steps=10 inversion.noise.steps=30"
+    steps = "inversion.codes.steps=10"
     printed = command(f"clip.num_frames=2 phase=direct {steps} hydra.run.dir=joint {QUIET}")
     assert "The reconstruction has a PSNR" in printed
     assert "poor" not in printed

@@ -78,6 +78,7 @@ phase2:
   # The domain's rate holds at an lr of 1.0e-3, and follows any other in proportion.
   kernel_lr: ${in_proportion:${domain.tempcons.phase2.kernel_lr},${.lr},1.0e-3}
   steps: ${domain.tempcons.phase2.steps}
+  detail_factor: ${oc.select:budget.detail_factor,1.0}
   growth: ${budget.growth}
   divide_steps: ${oc.select:budget.divide_steps,true}
   patch: ${oc.select:family.recipes.tempcons.patch,${domain.tempcons.phase2.patch}}

@@ -16,7 +16,7 @@ RUNS = {
     "its sketch": ["recipe=paper", "edit=nada_sketch"],
 }
 # A label, and settings that phase 1 never reads.
-LEFT_OUT = ("recipe", "phase1.kernel_lr", "phase1.noise_lr")
+LEFT_OUT = ("recipe", "phase1.kernel_lr")
 
 
 def format_defaults() -> str:

@@ -28,7 +28,7 @@ from tempcons.networks.training.muon import Muon, parameter_groups
 from tempcons.networks.weights.assets import load_asset, save_asset
 from tempcons.run.metrics.reconstruction import psnr
 
-STEPS = 10_000  # each has one photograph and one generated person
+STEPS = 8000  # each has one photograph and one generated person
 WARM_UP_STEPS = 60
 DECAY_FRACTION = 0.6  # the learning rates fall linearly to zero over this last part of the steps
 LEARNING_RATE, KERNEL_RATE, WEIGHT_DECAY = 1e-3, 1.2e-3, 0.1

@@ -226,7 +226,7 @@ class Phases:
             flow_size=self.networks.flow_size,
             has_proxy=self.networks.has_proxy(video.generator),
             has_kernels=tunes_kernels(video.generator, self.recipe, video.domain == "in"),
-            has_detail=video.generator.detail_weight is not None,
+            keeps_motion=video.keeps_motion,
             mapper_levels=video.mapper_levels,
         )
 

@@ -102,6 +102,11 @@ class EditedVideo(Rendering):
         return self.aligned is not None and not self.has_gaps and any(len(scene) > 1 for scene in self.scenes)
 
     @property
+    def keeps_motion(self) -> bool:
+        """Whether each frame has all of its own detail, which moves as the source does, however calm the codes are."""
+        return self.domain == "out" and self.generator.detail_weight is not None
+
+    @property
     def anchor(self) -> int:
         """The position of the anchor that is nearest to the middle of the clip."""
         middle = (len(self.frame_ids) - 1) / 2

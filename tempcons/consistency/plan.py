@@ -33,7 +33,7 @@ class PhaseInput:
     flow_size: int | None = None  # px
     has_proxy: bool = True  # the generator has a low-resolution proxy that is as large as the flow
     has_kernels: bool = True  # phase 2 tunes convolution kernels that Muon can train
-    has_detail: bool = False  # each frame has its own noise maps, which keep its motion
+    keeps_motion: bool = False  # each frame has all of its own detail, which moves as the source does
     mapper_levels: tuple[Level, ...] = ALL_LEVELS  # the edit's
 
 
@@ -140,7 +140,7 @@ def plan_phase(
 
 def possible_recipe(recipe: Recipe, video: PhaseInput) -> Recipe:
     """Return a recipe with the start and the motion step that suit a video."""
-    is_wanted = not video.has_detail if recipe.residual_motion is None else recipe.residual_motion
+    is_wanted = not video.keeps_motion if recipe.residual_motion is None else recipe.residual_motion
     start = _possible_start(recipe, video.can_follow_source)
     return replace(recipe, mapper_init=start, residual_motion=is_wanted and video.can_follow_source)
 
@@ -162,6 +162,8 @@ def _with_true_length(
     devices = trainer.device_count
     batches = settings.steps
     repeats = settings.repeat_pairs and batches is not None
+    if batches and video.keeps_motion:
+        batches = math.ceil(settings.detail_factor * batches)
     if batches and video.frames is not None:
         batches = max(batches, steps_for(video.frames, batches, settings.growth))
     if batches and settings.divide_steps:
@@ -181,7 +183,7 @@ def _with_true_length(
     passes = math.ceil(batches * batch_size / samples) if batches and 0 < one_pass < batches else 1
     epochs = settings.epochs if _has_no_last_epoch(trainer) else trainer.arguments.get("max_epochs", settings.epochs)
     growth = settings.growth if video.frames is None else 0.0
-    applied = replace(settings, epochs=epochs, steps=batches, growth=growth, divide_steps=False)
+    applied = replace(settings, epochs=epochs, steps=batches, growth=growth, detail_factor=1.0, divide_steps=False)
     return replace(applied, repeat_pairs=repeats and not growth and video.pairs is None), passes
 
 

@@ -66,6 +66,7 @@ class PhaseSettings:
     steps: int | None = None  # steps per epoch; 0: no training; None: one pass over the pairs
     patch: float = 1.0  # side of the square that a step renders, as a fraction of the frame's side
     growth: float = 0.0  # above 32 frames, ``steps`` is multiplied by (frames / 32) ** growth
+    detail_factor: float = 1.0  # ``steps`` is multiplied by this if each frame has all of its own detail
     warm_up: float = WARM_UP_FRACTION  # fraction of the steps over which the learning rate rises; the paper has none
     divide_steps: bool = False  # several devices divide ``steps`` among them; otherwise each takes them all
     repeat_pairs: bool = False  # an epoch repeats the pairs until it has ``steps``; otherwise these are an upper limit
@@ -167,6 +168,7 @@ class Recipe:
             check_number(f"{name}.epochs", phase.epochs, 0)
             check_number(f"{name}.steps", phase.steps, 0)
             check_number(f"{name}.growth", phase.growth, 0)
+            check_number(f"{name}.detail_factor", phase.detail_factor, 0, above=True)
             if not 0 <= phase.warm_up <= 1:
                 raise ConfigError("config", f"{name}.warm_up = {phase.warm_up}", "use a fraction from 0 to 1")
             if not 0 < phase.patch <= 1:

@@ -5,6 +5,7 @@ A frame's noise maps take 26 MB, so they are computed whenever it is rendered. I
 """
 
 from collections.abc import Sequence
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, Self
@@ -56,6 +57,7 @@ class ClipDetail:
     # (T, L, D) the direct edit's codes. What moves a code away from these moves ``codes`` alike. None keeps them fixed.
     followed: Tensor | None = None
     weight: Tensor = field(default_factory=lambda: torch.ones(1, 1, 1, 1))  # (1, 1, N, N) of the maps, from 0 to 1
+    is_half: bool = False  # frames are always rendered in bfloat16, which changes them about as much as rounding does
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Self:
         return self
@@ -63,11 +65,15 @@ class ClipDetail:
     @cached_property
     def key(self) -> str:
         """A digest of the contents of all fields."""
-        contents = [self.networks.key, self.frames, self.numbers, self.codes, self.followed, self.weight]
+        contents = [self.networks.key, self.frames, self.numbers, self.codes, self.followed, self.weight, self.is_half]
         return make_key("detail", {"contents": contents})
 
     def cache_key(self) -> str:
         return self.key
+
+    def precision(self, device: torch.device) -> AbstractContextManager:
+        """Return the context that frames are rendered in."""
+        return torch.autocast(device.type, torch.bfloat16) if self.is_half else nullcontext()
 
     def unedited(self, w: Tensor) -> tuple[Tensor, Tensor]:
         """Return the indices (B,) of the frames of codes (B, L, D), and the codes that their maps are computed for."""
@@ -90,7 +96,8 @@ class ClipDetail:
         networks = self.networks
         if networks.proxy.head.mean.device != w.device:
             networks.to(w.device)
-        maps: dict[int, Tensor] = networks.encoder(networks.proxy, frames, codes, cells).maps
+        with self.precision(w.device):
+            maps: dict[int, Tensor] = networks.encoder(networks.proxy, frames, codes, cells).maps
         if cells == ALL_CELLS:
             return maps
         rows, columns = cells
@@ -135,6 +142,10 @@ class DetailedGenerator(MobileStyleGAN):
     def from_rows(self, rows: Tensor) -> Tensor:
         """Return residuals (B, L, D) that leave the keys as they are."""
         return F.pad(rows[:, :-1], (0, 0, 0, 1))
+
+    def synthesis(self, w: Tensor, noise: Noise = "const") -> Tensor:
+        with self.detail.precision(w.device):
+            return super().synthesis(w, noise)
 
     def render_window(
         self,

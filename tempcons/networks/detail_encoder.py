@@ -1,4 +1,4 @@
-"""The detail encoder: the noise maps with which the default generator renders a frame from a code that only resembles it.
+"""The detail encoder gives the noise maps with which the default generator renders a frame from an inexact code.
 
 It corrects the generator's features from coarse to fine. Each stage reads the features that the earlier corrections
 have led to, and the last one also sees the image that they give. So the fine maps hold only what is left, and a style,
@@ -31,8 +31,13 @@ class Detail(NamedTuple):
     """The result of the encoder for B frames, or for a window of them."""
 
     maps: dict[int, Tensor]  # (B, C, H, W) by the side of the full map; each replaces its layer's noise
-    features: Tensor  # (B, C, H, W) the generator's features at 128 px with all maps
-    coarse_images: Tensor  # (B, 3, 2H, 2W) its images without the finest map
+    coarse_features: Tensor  # (B, C, H, W) the generator's features at 128 px without the finest map
+    coarse_images: Tensor  # (B, 3, 2H, 2W) its images from these
+
+    @property
+    def features(self) -> Tensor:
+        """The generator's features at 128 px with all maps."""
+        return with_map(self.coarse_features, self.maps[BEFORE_HEAD])
 
 
 def in_cells(values: Tensor, cells: Window) -> Tensor:
@@ -48,6 +53,15 @@ def run_block(generator: MobileStyleGAN, side: int, x: Tensor, w: Tensor, cells:
     noise = in_cells(generator.const_noises()[layer - 1], cells)
     features: Tensor = generator.blocks[layer // 2 - 1](x, w[:, layer - 1 : layer + 1], [noise, maps])
     return features
+
+
+def with_map(features: Tensor, maps: Tensor) -> Tensor:
+    """Return the features that a layer gives with a noise map, from those that it gives without any."""
+    return F.leaky_relu_(_before_activation(features).add_(maps), LEAKY_SLOPE)
+
+
+def _before_activation(features: Tensor) -> Tensor:
+    return F.leaky_relu(features, 1 / LEAKY_SLOPE)
 
 
 class Residual(nn.Module):
@@ -78,8 +92,8 @@ class Stage(nn.Module):
         self.gate = nn.Conv2d(width, 1, 1) if side < BEFORE_HEAD else None
         nn.init.normal_(self.write.weight, std=0.004)
 
-    def forward(self, seen: Tensor, below: Tensor | None, features: Tensor) -> tuple[Tensor, Tensor, Tensor]:
-        """Return the hidden state, the map, and the generator's features with it.
+    def forward(self, seen: Tensor, below: Tensor | None, features: Tensor) -> tuple[Tensor, Tensor]:
+        """Return the hidden state and the map.
 
         Args:
             seen: what the encoder has read from the frames at this resolution.
@@ -90,11 +104,10 @@ class Stage(nn.Module):
         if self.below is not None:
             hidden = hidden + F.interpolate(self.below(below), scale_factor=2, mode="bilinear")
         hidden = self.mix(hidden)
-        before_activation = F.leaky_relu(features, 1 / LEAKY_SLOPE)
         maps = self.write(hidden)
         if self.gate is not None:
-            maps = maps.addcmul(torch.sigmoid(self.gate(hidden) - 2), before_activation, value=-1)
-        return hidden, maps, F.leaky_relu_(before_activation + maps, LEAKY_SLOPE)
+            maps = maps.addcmul(torch.sigmoid(self.gate(hidden) - 2), _before_activation(features), value=-1)
+        return hidden, maps
 
 
 class DetailEncoder(nn.Module):
@@ -130,14 +143,13 @@ class DetailEncoder(nn.Module):
         seen[16] = self.down16(F.leaky_relu(seen[32], LEAKY_SLOPE))
 
         maps = {}
-        hidden, maps[16], features = self.stages["16"](seen[16], None, features)
-        for side in 32, 64:
-            features = run_block(generator, side, features, w, cells, None)
-            hidden, maps[side], features = self.stages[str(side)](seen[side], hidden, features)
+        hidden = None
+        for side in 16, 32, 64:
+            hidden, maps[side] = self.stages[str(side)](seen[side], hidden, features)
+            features = run_block(generator, 2 * side, with_map(features, maps[side]), w, cells, None)
 
-        features = run_block(generator, 128, features, w, cells, None)
         coarse_images = generator.head(features, w[:, HEAD_ROWS])
         seen[128] = self.down128(torch.cat([frames, ERROR_GAIN * (frames - coarse_images)], 1))
         gains = 1 + self.head_styles(w[:, HEAD_ROWS].mean(1) - proxy.head.mean)
-        _, maps[128], features = self.stages["128"](seen[128] * gains[..., None, None], hidden, features)
+        _, maps[128] = self.stages["128"](seen[128] * gains[..., None, None], hidden, features)
         return Detail(maps, features, coarse_images)

@@ -51,7 +51,9 @@ class _StyledMix(torch.autograd.Function):
         with torch.autocast(x.device.type, enabled=False):  # the backward pass expects the type of x
             images = [linear(image, kernel, bias) for image, kernel in zip(x, kernels, strict=True)]
         y = images[0][None] if len(x) == 1 else torch.stack(images)
-        F.leaky_relu_(y if noise is None else y.add_(noise), LEAKY_SLOPE)
+        if noise is not None:
+            y.add_(noise.to(y.dtype))  # with mixed types, PyTorch would convert all features there and back
+        F.leaky_relu_(y, LEAKY_SLOPE)
         ctx.save_for_backward(x, weight, style, y)
         return y
 

@@ -173,8 +173,8 @@ class Config(MethodSettings):
     @property
     def phase_input(self) -> PhaseInput:
         """What is known of the phases' input before the clip is read."""
-        has_detail = adds_detail(self.inversion) and self.family.name == "mobile"
-        return PhaseInput(domain=self.domain, can_follow_source=self.renders_every_frame, has_detail=has_detail)
+        keeps_motion = self.domain == "out" and adds_detail(self.inversion) and self.family.name == "mobile"
+        return PhaseInput(domain=self.domain, can_follow_source=self.renders_every_frame, keeps_motion=keeps_motion)
 
     def official_weights(self) -> list[str]:
         """Return the names of all downloads that the run needs."""

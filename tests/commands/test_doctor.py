@@ -22,9 +22,8 @@ pytestmark = pytest.mark.slow
 def small_settings(tmp_path_factory):
     folder = tmp_path_factory.mktemp("doctor")
     clip, points = face_clip(folder)
-    noise = "inversion.noise.sizes=[16]", "inversion.noise.finest_size=8"
     with random_weights(folder / "weights"):
-        yield [f"clip.path={clip}", f"align.landmarks_path={points}", "trainer=cpu", *noise]
+        yield [f"clip.path={clip}", f"align.landmarks_path={points}", "trainer=cpu"]
 
 
 @pytest.mark.journey
@@ -57,7 +56,7 @@ def test_a_failure_names_its_stage_with_the_traceback(small_settings, tmp_path, 
 def test_each_fit_gets_one_step(settings):
     config = parsed(*settings, *one_step(parsed(*settings).composed))
     fits = config.recipe.phase1, config.recipe.phase2, config.stitch.tuning, vars(config.edit.editor).get("training")
-    fits += tuple(vars(config.inversion).get(name) for name in ("codes", "noise", "pivotal"))
+    fits += tuple(vars(config.inversion).get(name) for name in ("codes", "pivotal"))
     assert {fit.steps for fit in fits if fit is not None} == {1}
     assert config.recipe.phase2.epochs == 1
 

@@ -78,7 +78,7 @@ def test_the_strength_of_an_edit_has_one_name(capsys):
 
 
 def test_a_module_that_is_gone_names_its_successor():
-    with pytest.raises(ModuleNotFoundError, match=r"replaced by .*kept_noise"):
+    with pytest.raises(ModuleNotFoundError, match=r"replaced by .*kept_detail"):
         importlib.import_module("tempcons.editing.teach")
 
 
@@ -98,8 +98,7 @@ def test_each_name_of_pivotal_tuning_selects_it_on_the_default_family(command):
     assert config.official_weights() == parsed().official_weights()
 
 
-def test_the_old_settings_of_the_joint_inversion_still_reach_it(capsys):
-    assert tempcons.compose("inversion.pivotal.steps=9").inversion.noise.steps == 9
+def test_the_old_name_of_the_joint_inversion_still_selects_it(capsys):
     assert tempcons.compose("inversion=pti", "inversion.pivotal.steps=9").inversion.pivotal.steps == 9
     composed = compose([])
     composed.inversion = {"name": "pti", "pivot": "encoder", "pivotal": {"noise_sizes": [16]}}

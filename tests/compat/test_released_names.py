@@ -27,9 +27,9 @@ MODULES = """
     compositing.full_frames compositing.in_front compositing.lips compositing.mask compositing.one_pair
     compositing.placement compositing.temples consistency.flow_masks consistency.generator_phase
     consistency.latent_phase consistency.losses consistency.pairs consistency.phase consistency.settings
-    consistency.target deflicker.colours deflicker.detail editing.config editing.edit editing.kept_noise editing.load
+    consistency.target deflicker.colours deflicker.detail editing.config editing.edit editing.load
     faces.align faces.crop faces.steady inversion.glasses inversion.invert inversion.joint_codes
-    inversion.learned_noise inversion.motion inversion.pivotal metrics.ewarp networks.raft networks.readouts
+    inversion.motion inversion.pivotal metrics.ewarp networks.raft networks.readouts
     sweep.page sweep.results training.preconditioner training.typical_codes weights.load
 """
 ATTRIBUTES = """
@@ -53,12 +53,11 @@ FUNCTIONS = """
     compositing.replacement.detail:without_noise compositing.replacement.propagation:changes_over_time
     compositing.replacement.propagation:frames_to_draw config:convert_value consistency.flow_masks:colour_map
     consistency.latent_phase:new_mapper consistency.target:consistent_change consistency.target:small_video
-    consistency.target:with_change deflicker.detail:fine deflicker.detail:look_up editing.kept_noise:for_edit
-    editing.kept_noise:share_left editing.kept_noise:with_less_noise editing.load:from_bare_face
+    consistency.target:with_change deflicker.detail:fine deflicker.detail:look_up
+    editing.load:from_bare_face
     editing.load:load_change faces.crop:outside_share faces.steady:head_path faces.tracking.tracker:Follower
     family:hashes family:Calibration frames:around frames:spread inversion.glasses:settle_glasses
-    inversion.invert:find_codes inversion.joint_codes:with_gradient_share inversion.learned_noise:learn_noise
-    inversion.learned_noise:length_of inversion.learned_noise:with_motion inversion.motion:kinds_of_motion
+    inversion.invert:find_codes inversion.joint_codes:with_gradient_share inversion.motion:kinds_of_motion
     metrics.ewarp:MeanOver metrics.ewarp:mean_of metrics.ewarp:share networks.linear_probes:Readouts
     networks.raft:sharpen pipeline:leads_to_run pipeline:run_baselines results:key_of_some results:seconds_of
     runtime.threads:ahead runtime.threads:read_ahead runtime.threads:opencv_in_one_thread
@@ -106,8 +105,8 @@ SETTINGS = """
     edit=nada_text "edit.target=oil painting" phase=direct trainer=8gb trainer.precision=32-true
     people=[smile,older] anchor_window=150 every_frame=true flow=dis family.measuring_flow.kind=farneback
     people=[smile@320x180] metrics=all metrics.controls=true metrics.slice_row=0.44 stitch.detail=true
-    inversion=joint inversion.codes.steps=8 inversion.codes.rough_ratio=2 inversion.noise.steps=25 phase=latent
-    inversion.noise.changes=4 inversion.noise.sizes=[16] phase1.steps=2 phase2.steps=3 phase1.lr=0.1 mapper=motion
+    inversion=joint inversion.codes.steps=8 inversion.codes.rough_ratio=2 phase=latent
+    phase1.steps=2 phase2.steps=3 phase1.lr=0.1 mapper=motion
     recipe=paper clip.num_frames=24 phase1.epochs=9 fixed_anchor=false mapper=levels stitch=tuned phase=generator
     edit=surprised alpha=0.08 phase2.epochs=3 phase=both +baselines.theirs={file}
     edit=beard edit.mobile.own_lips=true ++edit.mobile.part=head stitch.region=head

@@ -62,17 +62,17 @@ def test_typed_steps_of_a_compared_recipe_are_taken():
 @pytest.mark.parametrize(
     ("settings", "rates"),
     [
-        ("", (1e-3, 0.012, 0.015)),
-        ("phase2.lr=1e-5", (1e-5, 1.2e-4, 1.5e-4)),
-        ("phase2.lr=1e-5 phase2.kernel_lr=0.5 phase2.noise_lr=null", (1e-5, 0.5, None)),
-        ("trainer.devices=4", (2e-3, 0.024, 0.03)),
-        ("trainer.devices=4 device_lr_power=1", (4e-3, 0.048, 0.06)),
-        ("trainer.devices=4 phase2.steps=10", (1e-3, 0.012, 0.015)),
+        ("", (1e-3, 0.012)),
+        ("phase2.lr=1e-5", (1e-5, 1.2e-4)),
+        ("phase2.lr=1e-5 phase2.kernel_lr=0.5", (1e-5, 0.5)),
+        ("trainer.devices=4", (2e-3, 0.024)),
+        ("trainer.devices=4 device_lr_power=1", (4e-3, 0.048)),
+        ("trainer.devices=4 phase2.steps=10", (1e-3, 0.012)),
     ],
 )
 def test_the_rates_of_phase_2_follow_its_lr_and_its_devices(settings, rates):
     planned = plan(settings).settings
-    assert (planned.lr, planned.kernel_lr, planned.noise_lr) == rates
+    assert (planned.lr, planned.kernel_lr) == rates
 
 
 def test_the_weight_decay_grows_with_the_devices():
@@ -121,7 +121,7 @@ def test_only_steps_that_change_the_training_train_again(tmp_path):
     [
         *(("phase1", change) for change in ("thumbnails=false", "phase1.patch=1", "phase1.growth=0")),
         *(("phase1", change) for change in ("phase1.divide_steps=false", "budget=thorough")),
-        *(("phase2", change) for change in ("phase2.patch=1", "phase2.kernel_lr=0.1", "phase2.noise_lr=0.1")),
+        *(("phase2", change) for change in ("phase2.patch=1", "phase2.kernel_lr=0.1")),
         *(("phase2", change) for change in ("phase2.growth=0", "phase2.divide_steps=false", "device_lr_power=1")),
         ("phase2", "+phase2.repeat_pairs=true"),
     ],

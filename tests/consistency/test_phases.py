@@ -267,17 +267,6 @@ def test_more_lambda_r_moves_the_weights_less_under_muon(tmp_path):
     assert distances[0] > 2 * distances[1] > 4 * distances[2] > 0
 
 
-@pytest.mark.parametrize("noise_lr", [None, 0.01])
-def test_moving_noise_maps_are_tuned_only_with_their_learning_rate(tmp_path, noise_lr):
-    generator = tiny_mobile()
-    generator.learn_noises([16], 2)
-    tuned = tune(generator, tiny_recipe(phase2=PhaseSettings(1e-3, 3, noise_lr=noise_lr)), tmp_path)
-    changed = [
-        len(old) for old, new in zip(generator.const_noises(), tuned.const_noises(), strict=True) if not old.equal(new)
-    ]
-    assert changed == ([3] if noise_lr else [])
-
-
 @pytest.mark.parametrize(("lambda_r", "decay", "weight"), [(5.0, 1e-4, 5), (200.0, 1e-4, 20), (200.0, 0.0, 200)])
 def test_the_weight_of_l_r_is_limited_only_where_the_decay_takes_over(lambda_r, decay, weight):
     assert tiny_recipe(lambda_r=lambda_r, weight_decay=decay, max_r_weight=20.0).r_weight == weight

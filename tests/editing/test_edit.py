@@ -1,18 +1,15 @@
 """Every kind of edit, from its file to the edited clip, and stacks of edits."""
 
-import copy
 import shutil
-from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
 import pytest
 import torch
 from small_family import colour_model, one_edit, small_clip, small_context, small_family, stand_in_for_clip
-from tiny import STYLE_DIM, tiny_generator, tiny_mobile
+from tiny import STYLE_DIM, tiny_generator
 
 from tempcons.base.cache import Cache
-from tempcons.base.frames import to_frames
 from tempcons.editing.config import EditConfig
 from tempcons.editing.directions import sefa_direction, style_std
 from tempcons.editing.edit import edit
@@ -126,26 +123,6 @@ def test_a_generator_difference_is_added_to_the_clips_generator(cache, tmp_path,
     edited = run(one_edit("generator", "style", strength=0.5), cache, "mobile").generator.state_dict()
     torch.testing.assert_close(edited[name], state[name] + 0.5)
     assert torch.equal(edited[BIAS], state[BIAS])
-
-
-@torch.no_grad()
-def test_learned_noise_is_removed_where_an_edit_changes_the_image(cache, tmp_path):
-    """The generator has learned noise. The edit changes the whole image, so all of the noise is removed, or none."""
-    np.save(tmp_path / "own.npy", np.random.default_rng(0).normal(size=STYLE_DIM))
-    family = replace(small_family(), generator=tiny_mobile())
-    latents, aligned = small_clip(family)
-    learned = copy.deepcopy(family.generator)
-    [noise] = learned.learn_noises([8])
-    before = noise.clone()
-    noise += 1.0
-    latents = replace(latents, generator=learned)
-    for strength, kept in {0.0: 1.0, 50.0: 0.0}.items():
-        config = one_edit("direction", file=str(tmp_path / "own.npy"), strength=strength)
-        result = edit(latents, aligned, config, small_context(cache, family))
-        [edited_noise] = [layer_noise for layer_noise in result.generator.const_noises() if layer_noise.shape[1] > 1]
-        torch.testing.assert_close(edited_noise, before + kept)
-        rendered = to_frames(result.generator.synthesis(latents.codes))
-        np.testing.assert_allclose(result.unedited.frames.array.astype(int), rendered, atol=1)
 
 
 def test_a_mapper_for_other_codes_is_refused(cache, tmp_path):

@@ -16,12 +16,11 @@ class OptimiserSpy(pl.Callback):
         self.rates = []
 
     def on_before_optimizer_step(self, trainer, module, optimiser):
-        noises = set(map(id, getattr(module, "noises", [])))
         rates = {}
         for group in optimiser.param_groups:
             first = group["params"][0]
             is_muon = group.get("momentum") and is_kernel(first)
-            rates["noise_lr" if id(first) in noises else "kernel_lr" if is_muon else "lr"] = group["lr"]
+            rates["kernel_lr" if is_muon else "lr"] = group["lr"]
         self.rates.append(rates)
 
     def on_train_end(self, trainer, module):

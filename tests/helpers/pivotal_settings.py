@@ -1,6 +1,6 @@
-"""Settings of pivotal tuning, joint codes and learned noise for a tiny generator."""
+"""Settings of pivotal tuning and joint codes for a tiny generator."""
 
-from tempcons.editing.inversion.settings import JointConfig, NoiseConfig, PivotalConfig
+from tempcons.editing.inversion.settings import JointConfig, PivotalConfig
 
 PIVOTAL = PivotalConfig(
     steps=256,  # 40 for five frames
@@ -18,14 +18,4 @@ JOINT = JointConfig(
     lr=0.1,
     motion_lr=0.05,
     lambda_typical=0.0,
-)
-NOISE = NoiseConfig(
-    steps=4,
-    sizes=[8],
-    changes=0,
-    finest_size=0,
-    finest_ratio=0.0,
-    lr=0.1,
-    lambda_l2=10.0,
-    lambda_lpips=0.0,
 )

@@ -6,7 +6,6 @@ import torch
 from small_family import one_edit, small_family
 from tiny import tiny_codes, tiny_generator, tiny_mobile
 
-from tempcons.editing.kept_noise import attenuate_noise
 from tempcons.editing.load import load_edit
 from tempcons.networks.generator import noise_at
 from tempcons.networks.weights.stored import save_generator, saved_generator
@@ -27,33 +26,24 @@ def test_learned_noises_begin_as_the_networks_own_and_are_kept(make, tmp_path):
     torch.testing.assert_close(clip.synthesis(codes), base.synthesis(codes))
 
     images[1][0, ..., 2] += 1
-    for image in images:
-        image.copy_(image.half())  # as files keep them
     changed = clip.synthesis(codes)
     assert (changed - base.synthesis(codes)).abs().max() > 0.01
     save_generator(tmp_path / "clip.safetensors", clip)
     assert torch.equal(saved_generator(tmp_path / "clip.safetensors").synthesis(codes), changed)
-    torch.testing.assert_close(
-        attenuate_noise(clip, base, torch.zeros(1, 1, 1, 1)).synthesis(codes), base.synthesis(codes)
-    )
 
 
 @torch.no_grad()
-def test_learned_noises_change_with_the_last_row_of_the_codes(tmp_path):
+def test_the_noises_of_format_1_change_with_the_last_row_of_the_codes(tmp_path):
     base = tiny_mobile(seed=3)
     clip = tiny_mobile(seed=3)
     codes = tiny_codes(base, 2)
-    [images] = clip.learn_noises([8], changes=1)
-    images[1] = 1.0
+    [images] = clip.learn_noises([8])
+    images.data = torch.cat([images, torch.ones_like(images)])
     codes[:, -1, 0] = torch.tensor([0.0, 0.5])
     still, moved = (clip.synthesis(codes) - base.synthesis(codes)).abs().amax(dim=(1, 2, 3))
     assert still < 1e-5 < 0.01 < moved
-    images.copy_(images.half())  # as files keep them
     save_generator(tmp_path / "clip.safetensors", clip)
     assert torch.equal(saved_generator(tmp_path / "clip.safetensors").synthesis(codes), clip.synthesis(codes))
-    torch.testing.assert_close(
-        attenuate_noise(clip, base, torch.zeros(1, 1, 1, 1)).synthesis(codes), base.synthesis(codes)
-    )
 
 
 def test_gradient_of_noises_that_change():
@@ -64,7 +54,7 @@ def test_gradient_of_noises_that_change():
     torch.testing.assert_close(noise_at(images, row), plain.permute(0, 3, 1, 2))
 
 
-def test_edits_leave_learned_noises_as_they_are(tmp_path):
+def test_edits_leave_a_spare_row_as_it_is(tmp_path):
     np.save(tmp_path / "ones.npy", np.ones(16))
     codes = torch.zeros(2, 8, 16)
     apply = load_edit(one_edit("direction", file=str(tmp_path / "ones.npy")), small_family()).apply

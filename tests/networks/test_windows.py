@@ -14,7 +14,7 @@ def test_a_window_has_the_pixels_and_gradients_of_the_whole_image(size, window):
     generator = MobileStyleGAN(size, dict.fromkeys(CHANNELS, 8), style_dim=8, n_mlp=1).double()
     for layer in generator.convolutions():
         layer.noise["weight"].data.fill_(0.1)
-    for noise in generator.learn_noises([16, 64], changes=2):
+    for noise in generator.learn_noises([16, 64]):
         noise.data.normal_(std=0.1)
     codes = torch.randn(2, 18, 8, dtype=torch.float64, requires_grad=True)
     both = generator.render_window(codes, *window), generator.synthesis(codes)[(..., *window)]

@@ -17,17 +17,17 @@ from tempcons.run import pipeline
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("fork_server")]
 
-JOINT = "inversion.codes.steps=2 inversion.noise.steps=1 inversion.noise.sizes=[16] inversion.noise.finest_size=8"
+JOINT = "inversion.codes.steps=2"
 SKETCH = f"edit=nada_sketch phase=both {JOINT}"
-CURVES = {"lr": "", "kernel_lr": "_kernel", "noise_lr": "_noise"}
+CURVES = {"lr": "", "kernel_lr": "_kernel"}
 ROOT_2 = math.sqrt(2)
 # Three frames have six pairs, and two in the paper's recipe. Each phase has its steps and its rates.
 CASES = {
-    "calm codes": (SKETCH, (12, {"lr": 0.6}), (6, {"lr": 1e-3, "kernel_lr": 0.012, "noise_lr": 0.015})),
+    "calm codes": (SKETCH, (12, {"lr": 0.6}), (6, {"lr": 1e-3, "kernel_lr": 0.012})),
     "typed values": (
-        f"{SKETCH} phase1.steps=1 phase2.steps=9 phase2.lr=1e-5 phase2.noise_lr=0.02",
+        f"{SKETCH} phase1.steps=1 phase2.steps=9 phase2.lr=1e-5",
         (2, {"lr": 0.6}),
-        (9, {"lr": 1e-5, "kernel_lr": 1.2e-4, "noise_lr": 0.02}),
+        (9, {"lr": 1e-5, "kernel_lr": 1.2e-4}),
     ),
     "a layer on the mesh": ("edit=beard inversion=encoder", None, (6, {"lr": 1e-3, "kernel_lr": 0.02})),
     "the paper's recipe": (
@@ -38,7 +38,7 @@ CASES = {
     "two devices": (
         f"{SKETCH} trainer.devices=2",
         (12, {"lr": 0.6}),
-        (3, {"lr": 1e-3 * ROOT_2, "kernel_lr": 0.012 * ROOT_2, "noise_lr": 0.015 * ROOT_2}),
+        (3, {"lr": 1e-3 * ROOT_2, "kernel_lr": 0.012 * ROOT_2}),
     ),
 }
 

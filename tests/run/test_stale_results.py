@@ -31,7 +31,7 @@ TINY = """
     clip.path=talk.mp4 align.landmarks_path=points.npy trainer=cpu trainer.precision=32-true logger.wandb=disabled
     metrics.every_epochs=0 phase1.epochs=1 ++phase1.steps=1 ++phase2.steps=2 family.flow.updates=1
 """
-JOINT = "inversion.codes.steps=2 inversion.noise.steps=1 inversion.noise.sizes=[16] inversion.noise.finest_size=8"
+JOINT = "inversion.codes.steps=2"
 INVERSION = f"phase=direct edit=smile residual_motion=0 {JOINT}"
 STYLE = "inversion=encoder edit=nada_sketch"
 IN_DOMAIN = "inversion=encoder edit=surprised"
@@ -63,10 +63,6 @@ CODES = """
     inversion.codes.lr=0.2 inversion.codes.motion_lr=0.2 inversion.codes.lambda_typical=9
     inversion.pivot={_target_:tempcons.editing.inversion.methods.Projection,projection:{steps:1}}
 """
-NOISE = """
-    inversion.noise.steps=2 inversion.noise.changes=1 inversion.noise.finest_ratio=3 inversion.noise.lr=0.2
-    inversion.noise.lambda_l2=0 inversion.noise.lambda_lpips=90
-"""
 OF_BOTH_PHASES = """
     lambda_photo=900 lambda_eps=900 lambda_target=9 lambda_sharp=900 lambda_l1=90 mask_eps=false mask_parts=false
     pairs=anchor rare_frames=false pairs_per_step=2 visibility=900 detach_masks=false family.flow.updates=2
@@ -82,7 +78,7 @@ OF_PHASE2 = """
 """
 # These reach a key only if they change a plan. tests/consistency/test_phase_plan.py has those cases.
 NOT_IN_PLAN = """
-    phase1.kernel_lr=0.1 phase1.growth=0.5 phase1.divide_steps=true phase2.noise_lr=0.1 phase2.growth=0.5
+    phase1.kernel_lr=0.1 phase1.growth=0.5 phase1.divide_steps=true phase2.growth=0.5 phase2.detail_factor=0.5
     phase2.divide_steps=true device_lr_power=1 ++phase1.repeat_pairs=false ++phase2.repeat_pairs=false
     thumbnails=false phase1.patch=0.5 phase2.patch=0.5 phase2.kernel_lr=0.1
 """
@@ -101,9 +97,6 @@ GROUPS = [
     Group(INVERSION, "codes", CODES),
     Group(INVERSION, "codes", "trainer.precision=bf16-mixed"),
     Group(STYLE, "codes", "seed=1"),
-    Group(INVERSION, "invert", NOISE),
-    Group(INVERSION, "invert", "inversion.noise.sizes=[]"),
-    Group(f"{INVERSION} inversion.noise.sizes=[]", "invert", "inversion.noise.finest_size=16"),
     Group(STYLE, "edit", "edit=nada_elf edit.strength=0.5"),
     Group(FADING, "edit", "every_frame=true stitch.detail=false"),
     Group(SOLVED, "target", "target_anchor=20 target_data=5 target_solver=steady"),
@@ -111,7 +104,6 @@ GROUPS = [
     Group(SOLVED, "phase1", f"{OF_A_FIT} mapper=levels mapper_init=zero"),
     *separately(CALM, "target", "alpha=0.001 anchor_window=2 mapper_init=solved"),
     Group(CALM, "phase1", "calm_lr_factor=0.5"),
-    Group(f"edit=nada_sketch phase=generator residual_motion=0 {JOINT}", "phase2", "phase2.noise_lr=0.1"),
     Group(CALM, "phase1", "anchor=0 typical_anchor=false"),
     Group(CALM, "phase1", "lambda_target=0 flow=dis domain=in"),
     *separately(CALM, "phase1", "family.flow.size=31 family.measuring_flow.kind=farneback"),
@@ -145,6 +137,7 @@ WITHOUT_CASE = {
     "they reach a run only as values of other settings": "budget domain family.calibration family.inversion people",
     "they choose hardware, which changes only the rounding": "trainer.accelerator trainer.num_threads trainer.workers",
     "the tiny networks offer no other value": "family.generator family.size family.flow.weights metrics.identity",
+    "it needs the real generator, and tests/editing/inversion/test_detail.py has its case": "inversion.detail",
     "they belong to an edit's file, which edit=... changes": "edit.layer edit.mobile edit.ffhq",
     "it needs a callback, and tests/consistency/test_validation.py has its case": "trainer.restore_best",
     "they need other files or processes": "codes clip.fps stitch.tuning trainer.devices",

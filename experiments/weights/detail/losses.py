@@ -9,7 +9,16 @@ from torch import Tensor
 
 from experiments.weights.detail.samples import Sample, as_tensor
 from tempcons.base.resample import Window
-from tempcons.networks.detail_encoder import CELLS, HEAD_ROWS, SIZE, Detail, DetailEncoder, in_cells, run_block
+from tempcons.networks.detail_encoder import (
+    CELLS,
+    HEAD_ROWS,
+    SIZE,
+    Detail,
+    DetailEncoder,
+    in_cells,
+    run_block,
+    with_map,
+)
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, MobileStyleGAN
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.thumbnail import Thumbnails
@@ -55,7 +64,7 @@ def render(generator: MobileStyleGAN, code: Tensor, cells: Window, maps: dict[in
     """Render a window (1, 3, h, w) with the maps of that window, or without any."""
     features = in_cells(generator.features(code, CELLS)[0], cells).contiguous(memory_format=torch.channels_last)
     if maps:
-        features = F.leaky_relu(F.leaky_relu(features, 5.0) + maps[CELLS], 0.2)
+        features = with_map(features, maps[CELLS])
     for side in 32, 64, 128:
         features = run_block(generator, side, features, code, cells, maps.get(side))
     return generator.map_colours(generator.head(features, code[:, HEAD_ROWS]))
@@ -75,7 +84,8 @@ class Losses:
         detail: Detail = self.network(self.proxy, sample.frame(random), sample.code, cells)
         mask = interior(cells)
         picture = in_cells(as_tensor(sample.picture), cells)
-        image = self.proxy.generator.head(detail.features, sample.code[:, HEAD_ROWS])
+        features = detail.features
+        image = self.proxy.generator.head(features, sample.code[:, HEAD_ROWS])
         penalties = [weight * detail.maps[side].square().mean().float() for side, weight in MAP_PENALTIES.items()]
         losses = {
             "plain": self.distance(image, picture, mask),
@@ -83,7 +93,9 @@ class Losses:
             "maps": torch.stack(penalties).sum(),
         }
         if sample.large is not None:
-            losses["large"] = LAMBDA_LARGE * self.large_loss(detail, sample.code, in_cells(sample.large, cells), random)
+            losses["large"] = LAMBDA_LARGE * self.large_loss(
+                features, sample.code, in_cells(sample.large, cells), random
+            )
         if sample.style is None:
             return losses, image
         styled = render(self.styles[sample.style], sample.code, cells, detail.maps)
@@ -128,11 +140,11 @@ class Losses:
             wanted = (picture + after - before).clamp(-1, 1)
         return charbonnier(weight * F.avg_pool2d(styled - wanted, STRENGTH_PX))
 
-    def large_loss(self, detail: Detail, code: Tensor, target: Tensor, random: Generator) -> Tensor:
+    def large_loss(self, features: Tensor, code: Tensor, target: Tensor, random: Generator) -> Tensor:
         """Compare a part of the image at 512 px, which the generator's last blocks render instead of its head."""
         generator = self.proxy.generator
-        top, left = random.integers(4, detail.features.shape[-1] - LARGE_WINDOW_PX - 3, 2)
-        features = detail.features[..., top : top + LARGE_WINDOW_PX, left : left + LARGE_WINDOW_PX]
+        top, left = random.integers(4, features.shape[-1] - LARGE_WINDOW_PX - 3, 2)
+        features = features[..., top : top + LARGE_WINDOW_PX, left : left + LARGE_WINDOW_PX]
         row = HEAD_ROWS.start
         for block in generator.blocks[-2:]:  # their noise weights are nearly zero
             features = block(features, code[:, row : row + 2], [None, None])

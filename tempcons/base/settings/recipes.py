@@ -13,7 +13,7 @@ from tempcons.errors import ConfigError
 
 PHASE_SECTIONS = ("phase1", "phase2")
 # Settings by which the budget adapts a phase's steps, each with the value that leaves the steps as they are.
-ADAPTING_STEPS = {"growth": 0.0, "divide_steps": False}
+ADAPTING_STEPS = {"growth": 0.0, "detail_factor": 1.0, "divide_steps": False}
 
 
 def in_proportion(value: Any, setting: Any, reference: float) -> Any:

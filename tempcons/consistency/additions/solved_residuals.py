@@ -26,6 +26,7 @@ from tempcons.consistency.edited_video import EditedVideo
 # relative to the distance to the direct edit.
 CALM, TO_MEAN = 30.0, 0.3
 CALM_PART_WEIGHT = 300.0  # at parts that open and close, only the distance to the direct edit counts, by this much
+DETAILED_PART_WEIGHT = 10.0  # the same where a frame's own detail is kept, which does most of the opening and closing
 CALM_RIDGE = 0.01  # of a frame's variance; a mix with large weights leaves the range in which the image is linear
 CALM_PX = 128
 PART_SIGMA_PX = 2.0  # without masks, the places where the source changes are widened by this blur
@@ -39,7 +40,7 @@ MIN_RIDGE = 0.02  # with less, a mix moves a code so far that the image no longe
 def calm_residuals(edited: EditedVideo) -> Tensor:
     """Return residuals (T, ...) with which the frames change little over time, except at parts that open and close.
 
-    This also damps the motion, which the motion step restores.
+    This also damps the motion, which the frames' own detail or the motion step restores.
     """
 
     def mix_of(frames: range) -> Tensor:
@@ -49,10 +50,10 @@ def calm_residuals(edited: EditedVideo) -> Tensor:
         eye = torch.eye(len(frames), dtype=torch.float64)
         samples -= samples.mean(0)
         outside = _gram(samples * (1 - parts).sqrt())
-        inside = _gram(samples * parts.sqrt())
+        inside = _gram(samples * (parts * _part_weights(edited, samples.shape[-1])).sqrt())
         # If the parts fill the frame, the ridge must still exceed the rounding errors of their term.
-        variance = torch.maximum(outside.diag().mean(), 0.1 * inside.diag().mean()).clamp_min(1e-3)
-        keep = outside + CALM_PART_WEIGHT * inside + CALM_RIDGE * variance * eye
+        variance = torch.maximum(outside.diag().mean(), 0.1 * inside.diag().mean() / CALM_PART_WEIGHT).clamp_min(1e-3)
+        keep = outside + inside + CALM_RIDGE * variance * eye
         # The mix M minimises tr((M - I) keep (M - I)^T) + tr(M^T cost M outside). With these two bases, every entry
         # of M can be solved by itself.
         steps = eye.diff(dim=0)
@@ -63,6 +64,13 @@ def calm_residuals(edited: EditedVideo) -> Tensor:
         return modes @ entries @ patterns.T - eye
 
     return _mixed_residuals(edited, mix_of)
+
+
+def _part_weights(edited: EditedVideo, size: int) -> Tensor | float:
+    """Return the weights (1, 1, S, S) of the parts that open and close, or one for all."""
+    if (kept := edited.generator.detail_weight) is None:
+        return CALM_PART_WEIGHT
+    return CALM_PART_WEIGHT + (DETAILED_PART_WEIGHT - CALM_PART_WEIGHT) * F.interpolate(kept, size, mode="bilinear")
 
 
 def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float) -> Tensor:

@@ -31,8 +31,11 @@ class Start:
 
     @property
     def is_target(self) -> bool:
-        """Whether each phase's target is its own start. Shared weights could give each frame another only by blur."""
-        return self.kind == "calm" and bool(self.recipe.lambda_target)
+        """Whether each phase's target is its own start. Shared weights could give each frame another only by blur.
+
+        Frames with their own detail already have the right shapes, so a solved target asks only for steadier colours.
+        """
+        return self.kind == "calm" and bool(self.recipe.lambda_target) and not self.video.keeps_motion
 
     @cached_property
     def residuals(self) -> Tensor | None:

@@ -1,6 +1,6 @@
 """The solved target of ``recipe=tempcons``: the direct edit without its flicker. Not in the paper.
 
-It is for the videos that calm codes don't suit: reference frames, spatial codes, and those without a source. It is
+It is for frames with their own detail, for reference frames, spatial codes, and videos without a source. It is
 computed once, in pixels. The phases then train the generator to render it, which keeps the result within the range of
 the generator. ``target_solver`` chooses between two solvers, because neither works well for all generators:
 

@@ -159,7 +159,7 @@ def _of_start(planned: PlannedPhases) -> Iterator[Finding]:
         yield ["mapper_levels"], f"mapper={wanted.mapper} has no levels; set mapper=levels"
     if not wanted.lambda_target:
         yield [*SOLVING, "target_pixels"], "lambda_target is 0, so there is no target"
-    if start == "calm":
+    if start == "calm" and not planned.video.keeps_motion:
         yield SOLVING, "calm codes need no solved target; set mapper_init=solved"
     if not wanted.alpha:
         yield [name for name in ONLY_PHASE1 if name not in ("alpha", *STARTING)], "alpha is 0, so no code moves"
@@ -216,10 +216,12 @@ def _of_optimiser(plan: PhasePlan, planned: PlannedPhases, trainer: TrainerConfi
     elif not planned.video.has_kernels:
         yield ["phase2.kernel_lr"], "the tuned layers have no kernels of a size that Muon trains"
     if wanted.steps is None:
-        names = [f"{phase}.{name}" for name in ("growth", "divide_steps", "repeat_pairs")]
+        names = [f"{phase}.{name}" for name in ("growth", "detail_factor", "divide_steps", "repeat_pairs")]
         yield names, f"{phase}.steps is not set, so an epoch is one pass over the pairs"
     if frames is not None and frames <= GROWTH_FRAMES:
         yield [f"{phase}.growth"], f"steps grow above {GROWTH_FRAMES} frames, and a scene gives at most {frames}"
+    if not planned.video.keeps_motion:
+        yield [f"{phase}.detail_factor"], "it applies only to a style whose frames have their own detail"
     if trainer.device_count == 1:
         yield [f"{phase}.divide_steps"], "the run has one device"
     if "max_epochs" in trainer.arguments:

@@ -89,16 +89,17 @@ def _latents(folder: Path, aligned: Aligned, family: Family) -> Latents:
     return Latents(saved_codes(folder / CODES_FILE), aligned.frame_ids, family.generator)
 
 
-def with_detail(latents: Latents, frames: Frames, family: Family) -> Latents:
+def with_detail(latents: Latents, frames: Frames, context: Context) -> Latents:
     """Give each code the noise maps of its frame, if the family has a detail encoder."""
+    family = context.family
     proxy = family.thumbnails(latents.generator)
     if proxy is None or family.detail_encoder is None:
         return latents
     numbers = torch.arange(len(frames))
     codes = with_keys(latents.codes, numbers)
     networks = copy.deepcopy(DetailNetworks(family.detail_encoder, proxy))  # stages move the family's between devices
-    generator = DetailedGenerator.of(proxy.generator, ClipDetail(networks, frames, numbers, codes))
-    return Latents(codes, latents.frame_ids, generator)
+    detail = ClipDetail(networks, frames, numbers, codes, is_half=context.trainer.used_precision == "bf16-mixed")
+    return Latents(codes, latents.frame_ids, DetailedGenerator.of(proxy.generator, detail))
 
 
 def with_pivotal_tuning(latents: Latents, frames: Frames, config: PivotalConfig, context: Context) -> Latents:

@@ -89,7 +89,7 @@ class Joint(PivotedInversion):
         else:
             encode = partial(self.encode, context=context)
             latents = joint_codes(aligned, encode, component_key(self.pivot), self.codes, context, draft)
-        return with_detail(latents, aligned.frames, context.family) if self.detail else latents
+        return with_detail(latents, aligned.frames, context) if self.detail else latents
 
     def for_references(self) -> Joint:
         return replace(self, codes=self.codes and replace(self.codes, steps=math.ceil(self.codes.steps / 2)))

@@ -120,7 +120,7 @@ def _image_pairs(latents: Latents, geometry: Geometry, device: torch.device) -> 
 
 
 def _distances(rendered: Tensor, real: Tensor, masks: Tensor, lpips: FeatureDistance) -> Tensor:
-    """Return the squared error of one image, its LPIPS, that of its face, and that within each of the masks (P, N, N)."""
+    """Return the squared error of one image, and its LPIPS: in all, of the face, and in each mask (P, N, N)."""
     face = torch.lerp(real, rendered, face_weight(real, background=0))
     features, wanted, face_features = map(lpips.features, (rendered, real, face))
     whole = [lpips.distance_of_features(values, wanted) for values in (features, face_features)]

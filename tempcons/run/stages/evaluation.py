@@ -46,9 +46,10 @@ def evaluate(edits: Sequence[PersonResult], job: Job) -> Run | None:
     composited = evaluate_composited(results, edits, job) if job.composites else {}
     report = collect_report(job.config, results, composited, job.context)
     used = {"inversion": inversion_name(job.config.inversion), "precision": job.config.trainer.used_precision}
+    settings = {**report.settings, USED: used, PLAN: _plans(edits)}
     if (recipe := edits[0].references.recipe) is not None:
         used |= recipe.differences_from(job.config.recipe)
-    settings = {**report.settings, USED: used, PLAN: _plans(edits)}
+        settings["residual_motion"] = recipe.residual_motion  # only the loaded generator says for sure
     return replace(report, settings=settings, curve=list(job.run_log.points.values()))
 
 

@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 import torch
-from pivotal_settings import JOINT, NOISE, PIVOTAL
+from pivotal_settings import JOINT, PIVOTAL
 from small_family import small_clip, small_context
-from tiny import SIZE, same_state, state_copy, tiny_codes, tiny_generator, tiny_mobile
+from tiny import SIZE, same_state, state_copy, tiny_codes, tiny_generator
 from tiny_family import tiny_family
 
 from tempcons.base.frames import Frames, to_frames
@@ -18,7 +18,6 @@ from tempcons.editing.inversion.frame_data import farthest_point_sample, oversam
 from tempcons.editing.inversion.invert import encode
 from tempcons.editing.inversion.joint_codes import JointCodes
 from tempcons.editing.inversion.latents import Latents
-from tempcons.editing.inversion.learned_noise import LearnedNoise, encode_motion, length_factor
 from tempcons.editing.inversion.methods import PTI, Encoder, Joint, Projection
 from tempcons.editing.inversion.motion import MAX_MOTION_RANK, motion_rank, motion_scores
 from tempcons.editing.inversion.projection import projector_lr_factor
@@ -122,12 +121,6 @@ def test_pivotal_tuning_resumes_and_reconstructs_the_clip(tmp_path, monkeypatch,
     assert error(resumed, aligned) < 0.6 * error(plain, aligned)
 
 
-def test_pivotal_tuning_keeps_the_noise_maps_that_its_pivot_has_fitted(tmp_path, family, aligned):
-    pivot = inverted(tmp_path, family, aligned, "joint", noise=NOISE)
-    tuned = inverted(tmp_path, family, aligned, "pti", replace(PIVOTAL, steps=1, lr=0.0), pivot=Joint(noise=NOISE))
-    assert error(tuned, aligned) == pytest.approx(error(pivot, aligned), rel=1e-4)
-
-
 def test_joint_codes_reconstruct_the_clip_better_than_the_encoder(tmp_path, family, aligned):
     """All frames share one code and move along the clip's own components; the generator stays."""
     plain = inverted(tmp_path, family, aligned, "encoder")
@@ -160,40 +153,6 @@ def test_typical_codes_are_a_unit_ball(family):
     assert coordinates.mean().abs() < 0.01
     assert 0.5 < coordinates.std() < 1.05
     torch.testing.assert_close(typical(coordinates), codes, atol=1e-3, rtol=1e-3)
-
-
-@pytest.mark.parametrize("tiny", [tiny_mobile, tiny_generator])
-def test_only_noise_is_fitted_and_the_finest_last(tmp_path, monkeypatch, family, aligned, tiny):
-    """A run that is stopped there resumes, and ends like an unbroken one."""
-    family = replace(family, generator=tiny())
-    short = inverted(tmp_path / "short", family, aligned, "joint", noise=NOISE)
-    longer = replace(NOISE, finest_size=16, finest_ratio=5.0)
-    with monkeypatch.context() as patch:
-        stop_after(patch, lambda trainer, module: isinstance(module, LearnedNoise) and module.steps == 20)
-        with pytest.raises(KeyboardInterrupt):
-            inverted(tmp_path / "stopped", family, aligned, "joint", noise=longer)
-    resumed = inverted(tmp_path / "stopped", family, aligned, "joint", noise=longer)
-    unbroken = inverted(tmp_path / "unbroken", family, aligned, "joint", noise=longer)
-    assert same_state(resumed.generator, state_copy(unbroken.generator))
-    before = short.generator.state_dict()
-    after = unbroken.generator.state_dict()
-    changed = [name for name in before if not torch.equal(before[name], after[name])]
-    assert "noises.noise_4" in changed
-    assert all("noise" in name for name in changed)
-    assert len(changed) == 2
-    assert error(unbroken, aligned) < 0.95 * error(short, aligned)
-    with pytest.raises(ConfigError, match=r"finest_size = 8; choose from \[8, 16\], each at most once"):
-        inverted(tmp_path, family, aligned, "joint", noise=replace(longer, finest_size=8))
-
-
-def test_the_last_row_of_the_codes_encodes_motion():
-    weights = torch.tensor([-2.0, 1.0, 0.0, 1.0])
-    codes = torch.randn(1, 3, 8) + weights[:, None, None] * torch.randn(3, 8)
-    moving = encode_motion(codes, 2)
-    assert torch.equal(moving[:, :-1], codes[:, :-1])
-    first, second, *others = moving[:, -1].T
-    torch.testing.assert_close((first / first[1]).abs(), weights.abs())
-    assert all(numbers.abs().max() < 1e-4 for numbers in (second, *others))
 
 
 def test_longer_clips_get_more_steps():
@@ -255,7 +214,3 @@ def test_motion_rank_counts_components_of_similar_strength():
     assert motion_rank(scores[:, :3] * torch.tensor([1, 0.1, 0.1])) == pytest.approx(1.02, abs=1e-3)
     assert motion_rank(scores) == MAX_MOTION_RANK
     assert motion_rank(0 * scores) == 0
-
-
-def test_the_length_factor_grows_with_the_clip_up_to_a_limit():
-    assert [length_factor(frames) for frames in (1, 72, 90, 91, 175, 300, 1800)] == [1, 1, 1, 2, 3, 4, 8]

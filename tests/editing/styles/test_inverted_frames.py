@@ -1,18 +1,22 @@
 """Frames of an inverted clip in a style's training."""
 
-import copy
-
 import numpy as np
 import pytest
 import torch
+from small_family import small_context
 from tiny import tiny_lpips
 
 from experiments.weights.generated_faces import load_base
+from tempcons.api import compose
+from tempcons.base.arrays import resized_square
+from tempcons.base.frames import Frames
+from tempcons.editing.inversion.invert import with_detail
 from tempcons.editing.inversion.latents import Latents
-from tempcons.editing.styles.generated import NOISE_SIZES, NoisyGenerator
+from tempcons.editing.styles.generated import NoisyGenerator
 from tempcons.editing.styles.inverted import CLOSED_FRAMES, OPEN_FRAMES, InvertedClip, InvertedPeople, choose_frames
 from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.editing.styles.training import StyleTraining
+from tempcons.networks.family import load_family
 
 pytestmark = pytest.mark.slow
 
@@ -28,15 +32,15 @@ def base():
 
 
 @pytest.fixture(scope="module")
-def clip(base):
-    """An inversion whose noise maps move, with one blink."""
-    generator = copy.deepcopy(base[0])
+def clip(base, tmp_path_factory):
+    """An inversion whose frames have their own detail, with one blink."""
     code = base[1]
     random = torch.Generator().manual_seed(0)
-    for maps in generator.learn_noises(NOISE_SIZES[:2], changes=2):
-        maps.data += 0.2 * torch.randn(maps.shape, generator=random)
     codes = code + 0.1 * torch.randn(FRAMES, *code.shape[1:], generator=random)
-    latents = Latents(codes, np.arange(FRAMES), generator.requires_grad_(False))
+    picture = resized_square(base[2].pixels, 256)
+    frames = Frames(np.stack([np.roll(picture, shift, 1) for shift in range(FRAMES)]))
+    context = small_context(tmp_path_factory.mktemp("cache"), load_family(compose().family, torch.device("cpu")))
+    latents = with_detail(Latents(codes, np.arange(FRAMES), base[0]), frames, context)
     return InvertedClip(latents, np.isin(np.arange(FRAMES), BLINK))
 
 

@@ -17,12 +17,12 @@ SKETCH = "edit=nada_sketch"
 @pytest.mark.parametrize(
     ("run", "used", "unused"),
     [
-        ("", "lambda_m=1 outside_power=2 target_anchor=1 phase2.noise_lr=0.1", "mask_parts=false frozen_share=0.2"),
+        ("", "lambda_m=1 outside_power=2 target_anchor=1", "mask_parts=false frozen_share=0.2"),
         ("", "phase2.patch=0.75 phase2.warm_up=0.5", "mapper_init=calm calm_lr_factor=1 phase1.warm_up=0.2"),
         ("", "budget.mesh.phase2.steps=5", "budget.in.phase2.steps=9 phase2.growth=1 residual_motion=true"),
         (SKETCH, "mask_parts=false frozen_share=0.2 calm_lr_factor=1", "lambda_m=1 target_data=1 thumbnails=true"),
         (SKETCH, "max_r_weight=5", "phase1.kernel_lr=1 phase2.divide_steps=false device_lr_power=1 phase2.patch=0.2"),
-        (f"{SKETCH} inversion=encoder", "phase2.lr=0.1", "phase2.noise_lr=0.1 max_r_weight=50"),
+        (f"{SKETCH} inversion=encoder", "phase2.lr=0.1", "max_r_weight=50"),
         (f"{SKETCH} trainer.devices=2", "phase2.divide_steps=true device_lr_power=1", "budget.out.phase2.steps=300"),
         (f"{SKETCH} phase=latent", "alpha=0.5 lambda_photo=1", "lambda_r=5 phase2={steps:3}"),
         (f"{SKETCH} phase=generator", "lambda_r=5 mapper_init=solved", "alpha=0.5"),
