@@ -11,7 +11,7 @@ project, release = "tempcons", tempcons.__version__
 extensions = ["myst_nb", "sphinx.ext.autodoc", "sphinx.ext.napoleon", "sphinx.ext.viewcode"]
 
 root_doc = "README"
-include_patterns = ["README.md", "CONTRIBUTING.md", "docs/**", "notebooks/*.ipynb", "tempcons/**.md"]
+include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/**", "notebooks/*.ipynb", "tempcons/**.md"]
 include_patterns += ["experiments/README.md", "tests/oracles/README.md"]
 exclude_patterns = [".*", "build", "outputs"]  # large folders that needn't be searched
 
@@ -20,7 +20,7 @@ SECTIONS = {
     "Getting started": ["docs/install", "docs/tutorial", "docs/glossary"],
     "Research": ["docs/method", "docs/results", "docs/measuring", "docs/sweeps", "docs/gpus", "docs/own_model"],
     "Editing": ["docs/styles", "docs/layers", "docs/steady"],
-    "Reference": ["docs/reference", "docs/site/api", "docs/inputs", "docs/licences", "docs/site/cards"],
+    "Reference": ["docs/reference", "docs/site/api", "docs/inputs", "docs/licences", "docs/site/cards", "CHANGELOG"],
     "Notebooks": ["notebooks/*"],
     "Development": ["docs/develop", "CONTRIBUTING", "experiments/README", "tests/oracles/README"],
     "Studio": ["docs/studio", "docs/page", "docs/filters", "docs/paint", "docs/words", "docs/own_style"],

@@ -29,10 +29,11 @@ LARGE_WINDOW_PX = 48  # of the features at 128 px, from which a part is rendered
 # Large maps overwrite the features that a style acts on, and fine ones show through it.
 MAP_PENALTIES = {16: 0.02, 32: 0.02, 64: 0.12, 128: 0.5}
 LAMBDA_COARSE = 1.5
-LAMBDA_STYLE = {"generated": 2.0, "sketch": 0.5, "strength": 6.0}
+LAMBDA_STYLE = {"generated": 2.0, "sketch": 0.5, "strength": 14.0}
 LAMBDA_LARGE = 0.6
 LAMBDA_STEADY = 4.0
-STRENGTH_PX = 8  # a style's effect on a photograph is compared in blocks of this side
+STRENGTH_GAIN = 1.2  # a style that lies a little off is best matched by a weaker one, so more of it is asked for
+STRENGTH_PX = 4  # a style's effect on a photograph is compared in blocks of this side
 MISMATCH = 0.25  # the comparison fades where the code's image differs from the photograph by more than this
 
 
@@ -137,7 +138,7 @@ class Losses:
             after = render(self.styles[sample.style], sample.code, cells, {}).clamp(-1, 1)
             mismatch = F.avg_pool2d((before - picture).abs().mean(1, keepdim=True), STRENGTH_PX)
             weight = F.avg_pool2d(mask, STRENGTH_PX) * torch.exp(-((mismatch / MISMATCH) ** 2))
-            wanted = (picture + after - before).clamp(-1, 1)
+            wanted = (picture + STRENGTH_GAIN * (after - before)).clamp(-1, 1)
         return charbonnier(weight * F.avg_pool2d(styled - wanted, STRENGTH_PX))
 
     def large_loss(self, features: Tensor, code: Tensor, target: Tensor, random: Generator) -> Tensor:

@@ -48,9 +48,10 @@ ALIGNING = (Stage("geometry", "Finding the face", 1, per_frame=False), Stage("al
 FITTING = (
     Stage("rough_codes", "Learning the face", 28, per_frame=False),
     Stage("codes", "Learning the face", 27, per_frame=False),
-    Stage("invert", "Learning the face", 34, per_frame=False, loops=2),
+    Stage("invert", "Learning the face", 1, per_frame=False),  # only pivotal tuning has it
+    Stage("reconstruction", "Learning the face", 8),
 )
-EDITING = (Stage("edit", "Editing the face", 4), Stage("unedited", "Editing the face", 2))
+EDITING = (Stage("edit", "Editing the face", 7), Stage("unedited", "Editing the face", 3))
 PHASES = (
     Stage("target", "Looking for flicker", 3),
     Stage("phase1", "Removing flicker", 34, per_frame=False),

@@ -12,13 +12,9 @@ from tempcons.run.sweep.plot import CURVES, ERRORS, PANELS
 COSTS = ("lpips", "drift", "sharpness", "coarse_detail", "motion", "followed")
 METRICS = (*ERRORS, "e_warp_reduction", "e_warp_lai2018_reduction", *COSTS, "blinks")
 SETTINGS = ("lambda_r", "alpha", "seed")
-# The videos of each comparison. E_warp rewards a frozen video, so those with the motion step have their own panel.
-COMPARED = {"before_motion": ("direct", "phase1", "phase2"), "with_motion": (WARP, MOVED)}
-BARS = {
-    f"{name} {COMPARISONS[comparison]}": [f"{video}/{error}" for video in videos]
-    for error, name in ERRORS.items()
-    for comparison, videos in COMPARED.items()
-}
+# Only some runs have the motion step. A panel of its own for their videos would be empty for the others.
+VIDEOS = "direct", "phase1", "phase2", WARP, MOVED
+BARS = {f"{name} of each stage": [f"{video}/{error}" for video in VIDEOS] for error, name in ERRORS.items()}
 BARS |= {
     f"reduction of {name} by the phases, in percent": [f"{comparison}/{error}_reduction" for comparison in COMPARISONS]
     for error, name in ERRORS.items()
