@@ -197,7 +197,7 @@ def test_a_draft_is_a_whole_video_and_its_codes_are_reused(base):
     full = base.run("after_the_draft", *settings)
     reused = {step["step"]: step["reused"] for step in read(full, "manifest.json")["steps"]}
     assert reused["codes"]
-    assert not reused["invert"]
+    assert not reused["phase1"]
 
 
 def test_a_second_run_is_cached_and_gives_the_same_metrics(base, first):

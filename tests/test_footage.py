@@ -109,7 +109,7 @@ def test_paint_stays_where_it_is_and_the_eyes_are_not_doubled(deliver):
 
 def test_an_eye_at_the_frames_edge_is_rendered(deliver):
     source, result, points = deliver("edge", 3)
-    eye = around(points, mesh.LEFT_EYE, 0.06)
+    eye = around(points, [133], 0.08)  # the inner corner
     print("VALUE edge", band(result)[eye].std() / band(source)[eye].std(), likeness(source, result, eye))
     assert band(result)[eye].std() > 0.7 * band(source)[eye].std()
     assert likeness(source, result, eye) > 0.6

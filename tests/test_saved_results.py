@@ -112,7 +112,7 @@ def with_header(path, **changes):
         (lambda path: path.write_bytes(path.read_bytes()[:-9] + 9 * b"\x07"), "the checksum differs"),
         (lambda path: save_file({"w": torch.ones(2)}, path), "is damaged"),
         (lambda path: with_header(path, generator={"name": "os.system"}), "the checksum differs"),
-        (lambda path: with_header(path, format=2), "has format 2, and this version reads format 1; upgrade tempcons"),
+        (lambda path: with_header(path, format=3), "has format 3, and this version reads format 2; upgrade tempcons"),
         (lambda path: path.unlink(), r"for a run from before 1\.0, tempcons repeat \S+copy gives one that loads"),
         (lambda path: path.with_name("multirun.yaml").touch(), "is the folder of a sweep"),
         (lambda path: shutil.rmtree(path.parent), "is no folder"),

@@ -5,7 +5,7 @@ import numpy as np
 from tempcons.faces import mesh
 
 # The mesh points at each part's centre. Left and right are as seen in the image.
-PARTS = {
+PARTS: dict[str, np.ndarray | list[int]] = {
     "left eye": mesh.LEFT_EYE,
     "right eye": mesh.RIGHT_EYE,
     "nose": [mesh.NOSE_TIP, 195],

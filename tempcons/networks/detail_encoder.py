@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 import torch
 import torch.nn.functional as F
+from kornia.filters import gaussian_blur2d
 from torch import Tensor, nn
 
 from tempcons.base.resample import Window
@@ -64,6 +65,16 @@ def _before_activation(features: Tensor) -> Tensor:
     return F.leaky_relu(features, 1 / LEAKY_SLOPE)
 
 
+def large_images(generator: MobileStyleGAN, features: Tensor, w: Tensor) -> Tensor:
+    """Render features (B, C, H, W) at 128 px with the last blocks, without noise, as (B, 3, 4H, 4W)."""
+    row = HEAD_ROWS.start
+    for block in generator.blocks[-2:]:
+        features = block(features, w[:, row : row + 2], [None, None])
+        row += 2
+    images: Tensor = generator.output(features, w[:, row], 3)
+    return images.to(w.dtype)
+
+
 class Residual(nn.Module):
     """Two 3x3 convolutions and a skip connection."""
 
@@ -76,7 +87,7 @@ class Residual(nn.Module):
         return x.add(self.conv2(F.leaky_relu(self.conv1(x), LEAKY_SLOPE)), alpha=0.5)
 
 
-class Stage(nn.Module):
+class MapStage(nn.Module):
     """Computes the map of one resolution. A gate can erase the generator's own features, as a hand over them needs.
 
     The finest stage has no gate, because the coarser ones have done that work where it costs less.
@@ -121,7 +132,7 @@ class DetailEncoder(nn.Module):
         self.down128 = nn.Conv2d(6, WIDTHS[128], 4, 2, 1)
         # What a map does to the image depends on the styles of the generator's head.
         self.head_styles = nn.Linear(CHANNELS[4], WIDTHS[128])
-        self.stages = nn.ModuleDict({str(side): Stage(side, 2 if side <= 32 else 1) for side in LAYERS})
+        self.stages = nn.ModuleDict({str(side): MapStage(side, 2 if side <= 32 else 1) for side in LAYERS})
         nn.init.zeros_(self.head_styles.weight)
         nn.init.zeros_(self.head_styles.bias)
         self.to(memory_format=torch.channels_last)  # type: ignore[call-overload]
@@ -149,6 +160,9 @@ class DetailEncoder(nn.Module):
             features = run_block(generator, 2 * side, with_map(features, maps[side]), w, cells, None)
 
         coarse_images = generator.head(features, w[:, HEAD_ROWS])
+        if not generator.uses_head:  # the last blocks give other colours than the head, so the goal makes up for that
+            large = F.avg_pool2d(large_images(generator, features, w), 2)
+            frames = frames - gaussian_blur2d(large - coarse_images, (7, 7), (1.5, 1.5))
         seen[128] = self.down128(torch.cat([frames, ERROR_GAIN * (frames - coarse_images)], 1))
         gains = 1 + self.head_styles(w[:, HEAD_ROWS].mean(1) - proxy.head.mean)
         _, maps[128] = self.stages["128"](seen[128] * gains[..., None, None], hidden, features)

@@ -174,7 +174,7 @@ def edit_person(
         TempconsError: the edit can't be applied to this face.
     """
     plan = plan_layers(edit, stitch, person.probe)
-    fade_out = person.reconstruction and person.reconstruction.fade_out(person.clip.fps)
+    fade_out = person.reconstruction.fade_out(person.clip.fps) if person.reconstruction else None
     layers = list[ClipLayer]()
     references = []
     sources: list[LayerSource | None] = []

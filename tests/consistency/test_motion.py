@@ -211,7 +211,11 @@ def test_only_a_video_that_can_be_moved_is_calmed_and_a_setting_of_the_unused_ta
         ("recipe=paper_literal", False),
         ("recipe=released_code", False),
         ("recipe=paper residual_motion=true", True),
+        ("edit=nada_sketch", False),
+        ("edit=nada_sketch residual_motion=true", True),
+        ("edit=nada_sketch inversion.detail=false", True),
+        ("edit=nada_sketch inversion=pti", True),
     ],
 )
-def test_the_papers_recipes_get_the_step_only_on_request(settings, moves):
-    assert parsed(*settings.split()).recipe.residual_motion is moves
+def test_the_papers_recipes_and_detailed_styles_get_the_step_only_on_request(settings, moves):
+    assert parsed("phase=both", *settings.split()).measured_recipe.residual_motion is moves

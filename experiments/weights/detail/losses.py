@@ -16,6 +16,7 @@ from tempcons.networks.detail_encoder import (
     Detail,
     DetailEncoder,
     in_cells,
+    large_images,
     run_block,
     with_map,
 )
@@ -143,14 +144,9 @@ class Losses:
 
     def large_loss(self, features: Tensor, code: Tensor, target: Tensor, random: Generator) -> Tensor:
         """Compare a part of the image at 512 px, which the generator's last blocks render instead of its head."""
-        generator = self.proxy.generator
         top, left = random.integers(4, features.shape[-1] - LARGE_WINDOW_PX - 3, 2)
         features = features[..., top : top + LARGE_WINDOW_PX, left : left + LARGE_WINDOW_PX]
-        row = HEAD_ROWS.start
-        for block in generator.blocks[-2:]:  # their noise weights are nearly zero
-            features = block(features, code[:, row : row + 2], [None, None])
-            row += 2
-        image = generator.output(features, code[:, row], 3).float()
+        image = large_images(self.proxy.generator, features, code)
         scale = 2 * SIZE // BEFORE_HEAD
         target = target[..., scale * top :, scale * left :][..., : image.shape[2], : image.shape[3]]
         inner = (..., slice(2 * scale, -2 * scale), slice(2 * scale, -2 * scale))

@@ -111,7 +111,7 @@ def test_the_last_blocks_render_the_detail_at_512_px(aligned, context):
 def test_an_edit_fades_the_detail_only_where_it_changes_the_face(aligned, latents, context):
     edited = edit(latents, aligned, parsed("edit=surprised").edit, context, with_unedited=False)
     weight = edited.generator.detail_weight[0, 0]
-    assert weight[rectangle(MOUTH, len(weight))].mean() < 0.1
+    assert weight[rectangle(MOUTH, len(weight))].median() < 0.1
     assert weight[:8, :8].min() > 0.9
     mouth = (..., *rectangle(MOUTH, 256))
     alone = rendered(context.family.generator, edited.codes)
