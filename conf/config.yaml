@@ -49,7 +49,7 @@ excerpt_frames: 10
 # Write a quick preview of the whole video, without the phases. A later full run reuses its codes.
 draft: false
 # The motion step: after the phases, one warp gives the frames the motion of the source. A recipe may set this.
-# With null, it runs unless the frames have their own detail, as after inversion=joint.
+# With null, a style skips it if its frames have their own detail, as after inversion=joint.
 residual_motion: null
 # The frame id of the anchor. With null, it is a typical frame of each scene, or for recipe=paper the middle frame.
 anchor: null

@@ -56,7 +56,7 @@ def test_a_saved_result_has_a_runs_files_and_loads_exactly(saved, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("release", ["7295b76", "247d25e", "8173fcd"])
+@pytest.mark.parametrize("release", ["7295b76", "247d25e", "8173fcd", "b3f7e95e"])
 def test_an_earlier_result_of_the_published_generator_renders_its_frames(release):
     """These show real people, and have 6 MB each. ``tests/stored`` has the results of a toy generator."""
     if not (folder := ROOT.parent / "shared" / "stored" / release / "run").is_dir():

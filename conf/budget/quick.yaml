@@ -4,7 +4,7 @@ name: quick
 inversion: {codes_steps: 26, rough_ratio: 3.5, mobile_pivotal_steps: 320}
 thumbnails: true
 growth: 0.0  # a clip of more than 32 frames multiplies the phases' steps by (frames / 32) ** growth
-detail_factor: 0.4  # multiplies phase 2's steps for a style whose frames have their own detail; more gain little
+detail_factor: 0.4  # multiplies the phases' steps for a style whose frames have their own detail; more gain little
 divide_steps: true  # several devices divide the phases' steps among them
 in:
   phase1: {steps: 36, patch: 1.0}  # phase 1 trains on the proxy, which a patch would hardly speed up

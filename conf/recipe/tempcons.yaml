@@ -67,6 +67,7 @@ phase1:
   warm_up: 0.05
   kernel_lr: null
   steps: ${domain.tempcons.phase1.steps}
+  detail_factor: ${oc.select:budget.detail_factor,1.0}
   growth: ${budget.growth}
   divide_steps: ${oc.select:budget.divide_steps,true}
   patch: ${oc.select:family.recipes.tempcons.patch,${domain.tempcons.phase1.patch}}

@@ -116,8 +116,8 @@ class Recipe:
     fixed_anchor: bool = False
     typical_anchor: bool = False  # a run's anchor is a typical, sharp frame; otherwise the middle one
     rare_frames: bool = False  # every third step prefers the frames that few others resemble
-    # A last warp gives the result the motion of its source (:mod:`.additions.motion`). None adds it unless the frames
-    # have their own detail, which keeps that motion.
+    # A last warp gives the result the motion of its source (:mod:`.additions.motion`). None adds it unless each frame
+    # has all of its own detail, which keeps that motion.
     residual_motion: bool | None = False
     pairs_per_step: int  # batch size in frame pairs, per device
     regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number

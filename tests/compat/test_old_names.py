@@ -115,6 +115,19 @@ def test_a_run_that_named_pivotal_tuning_repeats_the_method_that_ran(tmp_path, m
     assert isinstance(tempcons.compose(*repeat_arguments(tmp_path, [])).inversion, method)
 
 
+@pytest.mark.parametrize(("noise", "has_detail"), [("inversion.noise.steps=25", True), ("inversion.noise=null", False)])
+def test_a_repeat_drops_the_settings_of_fitted_noise_and_says_so(tmp_path, capsys, noise, has_detail):
+    composed = OmegaConf.to_container(compose(["edit=nada_elf"]))
+    del composed["inversion"]["detail"]
+    composed["inversion"]["noise"] = {"steps": 25, "sizes": [16]} if has_detail else None
+    composed["phase2"]["noise_lr"] = 0.01
+    composed["budget"]["inversion"]["noise_steps"] = 48
+    save_run(tmp_path, OmegaConf.create(composed), ["edit=nada_elf", noise, "phase2.noise_lr=0.01"])
+    config = tempcons.compose(*repeat_arguments(tmp_path, []))
+    assert (config.edit.name, config.inversion.detail) == ("nada_elf", has_detail)
+    assert "inversion.noise and noise_lr are dropped" in capsys.readouterr().err
+
+
 @pytest.mark.parametrize("command", ["status", "table --csv", "summary", "paper --table 2", "pareto", "report"])
 def test_a_stored_sweep_opens(command, tmp_path, capsys, monkeypatch):
     monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)  # it takes seconds

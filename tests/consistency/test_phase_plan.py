@@ -134,3 +134,8 @@ def test_what_changes_a_plan_changes_the_cache_key(phase, change, tmp_path, monk
         return make_key(phase, phases_of(tiny_edited(), config.recipe, tmp_path, trainer=config.trainer).key(phase))
 
     assert key(change) != key("")
+
+
+@pytest.mark.parametrize(("settings", "steps"), [("", 32), ("phase2.detail_factor=1", 80), ("phase2.steps=50", 50)])
+def test_frames_with_their_own_detail_take_fewer_of_the_budgets_steps(settings, steps):
+    assert plan(settings, video=replace(SHORT, frames=32, pairs=93, keeps_motion=True)).steps == steps

@@ -79,6 +79,7 @@ OF_PHASE2 = """
 # These reach a key only if they change a plan. tests/consistency/test_phase_plan.py has those cases.
 NOT_IN_PLAN = """
     phase1.kernel_lr=0.1 phase1.growth=0.5 phase1.divide_steps=true phase2.growth=0.5 phase2.detail_factor=0.5
+    phase1.detail_factor=0.5
     phase2.divide_steps=true device_lr_power=1 ++phase1.repeat_pairs=false ++phase2.repeat_pairs=false
     thumbnails=false phase1.patch=0.5 phase2.patch=0.5 phase2.kernel_lr=0.1
 """

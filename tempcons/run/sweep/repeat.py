@@ -102,6 +102,8 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     overrides = [_with_moved_files(override, saved) for override in renew(_overrides_that_ran(saved))]
     fitted_noise = _fitted_noise_settings(saved)
     overrides = [*_without(overrides, fitted_noise), *_former_updates(saved)]
+    if "inversion.noise=null" in saved.overrides:
+        overrides.append("inversion.detail=false")
     before = _first_job(overrides, saved)
     if choices := _changed_choices(saved, overrides, before["hydra"]["runtime"]["choices"]):
         overrides = [*choices, *overrides]
