@@ -32,7 +32,8 @@ def has_key(codes: Tensor) -> Tensor:
 
 def find_frames(codes: Tensor, numbers: Tensor) -> Tensor:
     """Return for each of the codes (B, L, D) the index of its frame among those with these numbers (T,)."""
-    return codes.detach()[:, -1].cpu()[:, _marked_entries(numbers)].sum(2).argmax(1)
+    entries = _marked_entries(numbers)
+    return torch.stack([key[entries].sum(1).argmax() for key in codes.detach()[:, -1].cpu()])
 
 
 def without_keys(codes: Tensor) -> Tensor:
