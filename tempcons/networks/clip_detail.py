@@ -97,7 +97,7 @@ class ClipDetail:
         if networks.proxy.head.mean.device != w.device:
             networks.to(w.device)
         with self.precision(w.device):
-            maps: dict[int, Tensor] = networks.encoder(networks.proxy, frames, codes, cells).maps
+            maps: dict[int, Tensor] = networks.encoder(networks.proxy, frames, without_keys(codes), cells).maps
         if cells == ALL_CELLS:
             return maps
         rows, columns = cells

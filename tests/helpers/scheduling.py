@@ -14,7 +14,7 @@ LONGEST_FIRST = (
     "tests/studio/example_styles/",
     "tests/test_flicker.py",
     "tests/test_footage.py",
-    "tests/editing/inversion/test_detail.py",
+    "tests/editing/inversion/test_frame_detail.py",
     "tests/test_reproduction.py",
     "tests/run/sweep/test_sweep.py",
     "tests/test_own_components.py",

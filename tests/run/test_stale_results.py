@@ -138,7 +138,7 @@ WITHOUT_CASE = {
     "they reach a run only as values of other settings": "budget domain family.calibration family.inversion people",
     "they choose hardware, which changes only the rounding": "trainer.accelerator trainer.num_threads trainer.workers",
     "the tiny networks offer no other value": "family.generator family.size family.flow.weights metrics.identity",
-    "it needs the real generator, and tests/editing/inversion/test_detail.py has its case": "inversion.detail",
+    "it needs the real generator, and tests/editing/inversion/test_frame_detail.py has its case": "inversion.detail",
     "they belong to an edit's file, which edit=... changes": "edit.layer edit.mobile edit.ffhq",
     "it needs a callback, and tests/consistency/test_validation.py has its case": "trainer.restore_best",
     "they need other files or processes": "codes clip.fps stitch.tuning trainer.devices",
