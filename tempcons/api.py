@@ -28,7 +28,7 @@ class Result:
         video: the edited clip or photo. Without compositing, the aligned crops side by side. None for a dry run.
         report: a page that compares the source, direct edit and result. None for a photo, a draft or a dry run.
         metrics: the metrics of the result, and for an edit the last value of all else that the run logged.
-        reused: the stages that came from the cache, such as "invert" and "phase2".
+        reused: the stages that came from the cache, such as "codes" and "phase2".
 
     Example:
         >>> import tempcons

@@ -31,7 +31,7 @@ def test_all_stages_run_and_leave_no_files(small_settings, tmp_path, capsys):
     ended = train(["doctor", *small_settings], capsys, tmp_path)
     assert ended.code == 0, ended.out + ended.err
     stages = [line.split()[1] for line in ended.out.splitlines() if line.startswith("  ok ")]
-    assert {"clip", "align", "invert", "geometry", "edit", "phase1", "phase2", "stitch", "metrics"} <= set(stages)
+    assert {"clip", "align", "codes", "geometry", "edit", "phase1", "phase2", "stitch", "metrics"} <= set(stages)
     assert "torch " in ended.out
     assert "GPU" in ended.out
     assert "all stages work" in ended.out

@@ -40,7 +40,6 @@ class Stage:
     label: str  # for users
     cost_s: float  # for the demo clip on two idle cores
     per_frame: bool = True  # whether the time grows with the number of frames
-    loops: int = 1  # number of successive loops that report progress
 
 
 READING = (Stage("clip", "Reading the file", 2), Stage("faces", "Finding the face", 7))
@@ -123,7 +122,6 @@ class Estimate:
         self.measured_s: dict[str, float] = {}
         self._running: list[str] = []  # the innermost stage last
         self._index = 0
-        self._loops_done = 0
         self._fraction = 0.0  # of the current stage
         self._stage_s = self._spent_s = self._expected_s = 0.0  # spent on it; spent on all; expected of finished ones
         self._last_event_s = self._last_update_s = math.inf
@@ -135,9 +133,7 @@ class Estimate:
             case StageStarted(stage=name):
                 self._running.append(name)
             case LoopProgress(done=done, total=total) if self._running and self._go_to(self._running[-1], event):
-                loops = self.stages[self._index].loops
-                self._fraction = LOOP_FRACTION * min((self._loops_done + done / total) / loops, 1.0)
-                self._loops_done += done == total
+                self._fraction = max(self._fraction, LOOP_FRACTION * done / total)
             case StageFinished(stage=name):
                 self._running = self._running[:-1]
                 if self._go_to(name, event):
@@ -180,7 +176,6 @@ class Estimate:
 
     def _begin(self, index: int) -> None:
         self._index = index
-        self._loops_done = 0
         self._fraction = 0.0
         self._stage_s = 0.0
 

@@ -166,7 +166,8 @@ class Export:
         is_draft = "draft=true" in settings
         stages = [stage for stage in run_stages(self.plan.layers, len(self.plan.part) == 1) if stage not in REPORTING]
         if is_draft:
-            kept = [stage for stage in stages if stage not in PHASES and stage.name not in ("codes", "invert")]
+            skipped = "codes", "invert", "reconstruction"
+            kept = [stage for stage in stages if stage not in PHASES and stage.name not in skipped]
             stages = [DRAFT_CODES if stage.name == "rough_codes" else stage for stage in kept]
         task = ["run", str(folder), *self._workspace.options.run_arguments(self._clip.source), *settings]
         job = self._start(task, "draft" if is_draft else "run", stages)

@@ -10,9 +10,11 @@ import numpy as np
 import pytest
 
 from tempcons.base.runtime.events import Event, LoopProgress, StageFinished, StageReused, StageStarted, emit
-from tempcons.base.runtime.time_left import INVERSION, Estimate, Stage, equivalent_frames, log_time_left, run_stages
+from tempcons.base.runtime.time_left import Estimate, Stage, equivalent_frames, log_time_left, run_stages
 
 STAGES = [Stage(name, name, 600) for name in "abc"]
+COSTS_S = {"clip": 2, "faces": 7, "geometry": 1, "align": 1, "rough_codes": 28, "codes": 27, "invert": 34}
+INVERSION = [Stage(name, name, cost_s) for name, cost_s in COSTS_S.items()]
 
 
 def stage(name: str, start_s: float, end_s: float, *loop: tuple[float, int, int]) -> list[Event]:
@@ -27,7 +29,7 @@ EVENTS = [
     *stage("align", 10, 11),
     *stage("rough_codes", 11, 39, (24, 1, 2), (37, 2, 2)),
     *stage("codes", 39, 66, (64, 1, 1)),
-    *stage("invert", 66, 100, (75, 1, 2), (83, 2, 2), (90, 1, 2), (97, 2, 2)),
+    *stage("invert", 66, 100, (75, 1, 4), (83, 2, 4), (90, 3, 4), (97, 4, 4)),
 ]
 
 
