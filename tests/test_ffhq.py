@@ -187,13 +187,7 @@ def test_the_controls_add_a_stitch_tuning_without_the_phases(base):
     "inversion",
     [
         ["optimization", "inversion.projection.steps=2"],
-        [
-            "joint",
-            *(
-                f"inversion.{s}"
-                for s in ("pivot=e4e", "codes.steps=2", "noise.steps=2", "noise.sizes=[8]", "noise.finest_size=16")
-            ),
-        ],
+        ["joint", "inversion.pivot=e4e", "inversion.codes.steps=2"],
     ],
 )
 def test_a_direction_with_other_inversions(base, inversion):
