@@ -98,7 +98,7 @@ class SeparableConv(nn.Module):
         if window is not None:
             x = _crop(x, window)
             noise = None if noise is None else noise[(..., *window)]
-        if noise is not None and noise.shape[1] == 1:  # a fitted noise map already includes its weight
+        if noise is not None and noise.shape[1] == 1:  # a per-channel map already includes its weight
             noise = self.noise["weight"] * noise
         return styled_mix(x, self.weight.flatten(1), self.modulation(w) * self.scale, self.bias * SLOW_LR_MUL, noise)
 
