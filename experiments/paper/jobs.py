@@ -50,7 +50,7 @@ FARNEBACK = "family.second_flow={_target_:tempcons.FarnebackFlow}"
 WITH_CONTROLS = "metrics=all", "metrics.controls=true", FARNEBACK
 SEPARATELY = "inversion=encoder", "phase=both"  # as in the paper, each frame is inverted by itself
 SKETCH = "edit=nada_sketch", "phase=both"  # the README's first command
-TRADE_OFF, GRID = "lambda_r_alpha", ("inversion=pti", "lambda_r=50,200,800", "alpha=0.01,0.12", "seed=0,1,2")
+TRADE_OFF, GRID = "lambda_r_alpha", ("lambda_r=50,200,800", "alpha=0.01,0.12", "seed=0,1,2")
 # The title and the settings of each change to our recipe.
 PARTS = {
     "all": ("the whole recipe",),

@@ -19,7 +19,6 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from tempcons.base.constants import constant
 from tempcons.base.resample import Window
 from tempcons.networks.generator import LEAKY_SLOPE, ConstantInput, EqualLinear, FaceGenerator, Features, Noise
 from tempcons.networks.styled_mix import styled_mix
@@ -34,7 +33,6 @@ SLOW_LR_MUL = 0.1
 # The margin of a window in px of a block's input: one for its two convolutions, and one for all later layers.
 RECEPTIVE_MARGIN = 2
 CHANNELS = {4: 512, 8: 512, 16: 512, 32: 512, 64: 512, 128: 256, 256: 128, 512: 64}
-HAAR = (1, 1, 1, 1), (1, 1, -1, -1), (1, -1, 1, -1), (1, -1, -1, 1)  # this matrix maps four bands to 2x2 pixels
 
 
 def inverse_haar(bands: Tensor) -> Tensor:
@@ -43,9 +41,15 @@ def inverse_haar(bands: Tensor) -> Tensor:
     The C low-pass bands come first, then C each of the vertical, horizontal and diagonal details. The bands are halved,
     so the low-pass band is the mean of 2x2 pixels.
     """
-    with torch.autocast(bands.device.type, enabled=False):  # images stay in full precision
-        pixels = constant(HAAR, bands) @ bands.permute(0, 2, 3, 1).unflatten(3, (4, -1))  # (B, H, W, 4, C)
-    return pixels.unflatten(3, (2, 2)).transpose(2, 3).flatten(3, 4).flatten(1, 2).permute(0, 3, 1, 2)
+    low, vertical, horizontal, diagonal = bands.permute(0, 2, 3, 1).chunk(4, dim=3)
+    upper = _left_and_right(low + vertical, horizontal + diagonal)
+    lower = _left_and_right(low - vertical, horizontal - diagonal)
+    return torch.stack([upper, lower], dim=2).flatten(1, 2).permute(0, 3, 1, 2)
+
+
+def _left_and_right(mean: Tensor, detail: Tensor) -> Tensor:
+    """Interleave the sums and the differences of two bands (B, H, W, C) to (B, H, 2W, C)."""
+    return torch.stack([mean + detail, mean - detail], dim=3).flatten(2, 3)
 
 
 def _receptive_field(window: Window, size: int, side: int) -> Window:
