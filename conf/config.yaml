@@ -65,6 +65,7 @@ logger:
 
 edit:
   strength: 1.0  # multiplier of the edit's default strength
+  force: false  # apply glasses_off and beard_off even if the person seems to have nothing to take off
   from: null  # time at which the edit starts, such as 2s or 1:05; null: the start of the clip
   to: null  # time at which it ends; null: the end of the clip
   fade: 0.5s  # duration of the fade-in and the fade-out
@@ -90,7 +91,7 @@ render:
   lossless: false
   crf: 16  # quality, 0 (best) to 51
   layer: false  # also write the change alone, as a transparent ProRes 4444 or PNG for a video editor
-  keep_depth: true  # keep more than 8 bits if the source has them; false writes 8 bits, which play everywhere
+  keep_depth: true  # keep the source's bit depth, HDR and gamut; false writes 8 bits in SDR, which play everywhere
   keep_location: false  # copy the source's GPS position
 
 metrics:
@@ -119,14 +120,19 @@ hydra:
   callbacks:
     sweep:
       _target_: tempcons.run.sweep.callback.SweepCallback
-    folder:
-      _target_: tempcons.run.folder_callback.FolderCallback
   run:
     dir: ${output.root}/${now:%Y-%m-%d}/${now:%H-%M-%S}_${run_label:${codes},${hydra:runtime.choices.edit}}_${run_id:}
   sweep:
     dir: ${sweep_folder:${output.root},${sweep.name},${oc.select:hydra.sweeper.params},${hydra.overrides.task}}
     subdir: ${job_key:}
-  output_subdir: config
+  # Hydra itself would overwrite what is in a run's folder. So the run saves config/, and has a say in where the log goes.
+  output_subdir: null
+  job_logging:
+    handlers:
+      file:
+        class: logging.FileHandler
+        filename: ${hydra.runtime.output_dir}/train.log
+        delay: true
   job:
     name: train
     chdir: false

@@ -91,8 +91,8 @@ def edit(
             claim.reserve(*SETTINGS)
         metrics = run_pipeline(config, output_folder)
         if claim:
-            save_run(output_folder, composed, overrides)
-        written = claim.files if claim else set()
+            save_run(claim.staging, composed, overrides)
+    written = set(claim.published if claim else ())
     video = _first_written(output_folder, written, *VIDEO, *PHOTO, "side_by_side.mp4")
     report = _first_written(output_folder, written, "report.html")
     return Result(output_folder, video, report, metrics, tuple(reused))

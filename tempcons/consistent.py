@@ -15,7 +15,7 @@ from tempcons.base.runtime.folder_claim import claim_folder
 from tempcons.base.runtime.new_files import new_folder
 from tempcons.base.runtime.process_state import preserve_training_state
 from tempcons.base.runtime.progress import show_progress
-from tempcons.base.runtime.run_files import REPORT, RESULT_FILE, files_of_run
+from tempcons.base.runtime.run_files import REPORT, RESULT_FILE, files_of_stored_run, record_of_run
 from tempcons.errors import InputError
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
@@ -88,15 +88,14 @@ class Consistent:
             return folder
         with explain_unwritable(), claim_folder(folder) as claim:
             if isinstance(self._origin, Path):
-                names = files_of_run(self._origin) | {RESULT_FILE}
+                names = {*record_of_run(self._origin).unchanged(), *files_of_stored_run(self._origin), RESULT_FILE}
                 claim.reserve(*map(glob.escape, names))
                 for name in names:
-                    (folder / name).parent.mkdir(parents=True, exist_ok=True)
-                    shutil.copy2(self._origin / name, folder / name, follow_symlinks=False)
+                    (claim.staging / name).parent.mkdir(parents=True, exist_ok=True)
+                    shutil.copy2(self._origin / name, claim.staging / name, follow_symlinks=False)
             else:
                 claim.reserve(*REPORT)
-                write_outcome(folder, self._origin, report_of(self._origin, "codes"))
-            claim.remove_earlier_run()
+                write_outcome(claim.staging, self._origin, report_of(self._origin, "codes"))
         return folder
 
     def _is_stored_in(self, folder: Path) -> bool:

@@ -2,12 +2,15 @@
 
 import json
 import logging
+import pickle
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import numpy as np
 import pandas as pd
 import pytest
+import torch
 from composed import parsed
 from faulty_loss import FaultyLoss
 from file_limit import few_open_files
@@ -20,7 +23,7 @@ from videos import encode
 from tempcons.base.frames import PACKED
 from tempcons.consistency.settings import LossConfig, PhaseSettings
 from tempcons.errors import ConfigError
-from tempcons.networks.training.processes import TrainingProcessError
+from tempcons.networks.training.processes import SpawnedDDP, TrainingProcessError
 from tempcons.run import pipeline
 from tempcons.run.cached_phases import CachedPhases
 
@@ -74,3 +77,12 @@ def test_an_unexpected_error_in_a_worker_process_is_named_in_one_line(tmp_path):
     context = small_context(tmp_path, trainer=replace(CPU, devices=2))
     with pytest.raises(TrainingProcessError, match=r"^ZeroDivisionError: only on the second device$"):
         CachedPhases.of(tiny_edited(), recipe, context).run("generator")
+
+
+def test_what_the_processes_hand_back_at_their_end_does_not_grow_with_the_metrics():
+    trainer = SimpleNamespace(callback_metrics={f"loss/{number}": torch.zeros(()) for number in range(100)})
+    strategy = SpawnedDDP([])
+    strategy._configure_launcher()
+    extra = strategy.launcher.get_extra_results(trainer)
+    assert len(pickle.dumps(extra)) < 1000  # a pipe on Windows holds 8,192 bytes
+    strategy.launcher.update_main_process_results(trainer, extra)

@@ -11,7 +11,7 @@ from tempcons.base.settings import old_names
 from tempcons.base.settings.cli import report_errors
 from tempcons.commands import new_parser
 from tempcons.run.sweep.clips import describe_earlier_clips
-from tempcons.run.sweep.folders import is_sweep
+from tempcons.run.sweep.folders import is_sweep, write_in_sweep
 from tempcons.run.sweep.methods import summarise_methods
 from tempcons.run.sweep.results import command_line, count_states, describe_skipped, metrics_of, read_jobs
 from tempcons.run.sweep.study import Study, read_study
@@ -134,9 +134,6 @@ def format_paper_table(study: Study, options: argparse.Namespace) -> dict[str, s
 
 def write_tables(texts: dict[str, str], folder: Path, name: str) -> None:
     """Write a file for each format, and print its path."""
-    folder.mkdir(parents=True, exist_ok=True)
     for kind, text in texts.items():
-        path = folder / f"{name}.{kind}"
         needs_mark = kind == "csv" and not text.isascii()  # Excel recognises UTF-8 only by a byte-order mark
-        path.write_text(text, encoding="utf-8-sig" if needs_mark else "utf-8")
-        print(path)
+        print(write_in_sweep(folder, f"{name}.{kind}", text.encode("utf-8-sig" if needs_mark else "utf-8")))

@@ -5,7 +5,7 @@ import sys
 import time
 from argparse import Namespace
 from collections.abc import Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from pathlib import Path
 
 import hydra
@@ -13,8 +13,8 @@ from hydra.core.hydra_config import HydraConfig
 from hydra.types import RunMode
 from omegaconf import Container, DictConfig, OmegaConf
 
-from tempcons.base.runtime.folder_claim import HYDRA_RUN
 from tempcons.base.runtime.process_state import preserve_environment
+from tempcons.base.runtime.run_files import STAGING
 from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import (
@@ -28,6 +28,7 @@ from tempcons.base.settings.resolve import settings_of_run
 from tempcons.errors import ConfigError
 from tempcons.run.agent import warn_unless_online
 from tempcons.run.arguments import expand_arguments
+from tempcons.run.hydra_files import files_of_single_run
 from tempcons.run.sweep.job import name_after_settings, run, run_job
 from tempcons.run.sweep.repeat import resolve_config_folders
 from tempcons.run.sweep.search import Objectives
@@ -47,11 +48,11 @@ def train(config: DictConfig) -> Objectives | None:
         return run_job(config, folder)
     from tempcons.run.sweep.grid import check_single_clip  # loads the video libraries
 
-    with report_errors():
+    with report_errors(), files_of_single_run(config, folder):
         check_single_clip(config, HydraConfig.get(), _typed_arguments)
         if os.environ.get("WANDB_SWEEP_ID"):  # a trial of a W&B agent
             warn_unless_online(config.logger.get("wandb"))
-            name_after_settings(config, folder)
+            name_after_settings(config, folder / STAGING)
         run(config, folder)
     return None
 
@@ -139,7 +140,7 @@ def main(arguments: Sequence[str]) -> None:
             spin_if_idle()
         try:
             # A sweep passes its GPUs and threads to the jobs in environment variables.
-            with preserve_environment() if flags.multirun else HYDRA_RUN:
+            with preserve_environment() if flags.multirun else nullcontext():
                 train()
         except ValueError as error:  # Optuna's sweeper asks for the best trial even if there is none
             if "No trials are completed" not in str(error):

@@ -117,8 +117,6 @@ def write_results(
         tensors = {name: value.contiguous() for name, value in tensors.items()}
         header = {"format": FORMAT, **header, "sha256": checksum(tensors, header)}
         write_atomically(path, save(tensors, {HEADER_KEY: json.dumps(header)}))
-    for path in _paths(folder)[len(paths) :]:
-        path.unlink()
 
 
 def read_result(

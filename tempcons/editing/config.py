@@ -61,6 +61,7 @@ class EditConfig:
     # How the edit is composited; see :attr:`layer_kind`. "auto" leaves that to a subclass.
     layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
     reversed_layer: Literal["surface", "accessory", "replacement", "auto"] | None = None  # for a negative strength
+    force: bool = False  # take off glasses or a beard even if none are found
     tinted: bool = False  # force dark lenses; generated lenses can be hard to tell from dark skin
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
     protected_region: Literal["face", "upper_face"] | None = None  # what a replacement leaves as it is

@@ -66,7 +66,7 @@ class Editor(ABC):
         """Do the work that needs no clip, such as training, and return the editor to load. A run calls this once.
 
         Args:
-            folder: the folder of the run's outputs; None if nothing is to be written.
+            folder: takes files for the run's folder, to which they move with the result; None if nothing is written.
         """
         return self
 

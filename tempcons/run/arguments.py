@@ -29,7 +29,7 @@ from tempcons.run.agent import agent_overrides
 NO_EDIT = ("none", "nothing", "identity", "reconstruct", "reconstruction")
 DRY_RUN = "dry_run=true"
 # A dry run leaves no folder, no log and no record of its settings.
-DRY_RUN_OVERRIDES = ("hydra.run.dir=.", "hydra.output_subdir=null", "hydra/job_logging=stdout")
+DRY_RUN_OVERRIDES = ("hydra.run.dir=.", "hydra/job_logging=stdout")
 
 
 def compose(settings: Sequence[str]) -> DictConfig:

@@ -13,7 +13,7 @@ BUNDLED = {
     "pytorch_lightning.loggers.CSVLogger",
     "pytorch_lightning.loggers.TensorBoardLogger",
     "tempcons.base.runtime.stage_log.TerminalHandler",
-    "tempcons.run.folder_callback.FolderCallback",
+    "tempcons.run.folder_callback.FolderCallback",  # stored runs name it; repeating them never calls it
     "tempcons.run.sweep.callback.SweepCallback",
     "optuna.samplers.NSGAIISampler",
     "logging.FileHandler",

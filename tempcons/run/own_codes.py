@@ -41,6 +41,7 @@ from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.codes_file import find_result, in_shape, read_codes
 from tempcons.run.config import SETTINGS, MetricsConfig, OutputConfig
 from tempcons.run.nested_settings import flattened
+from tempcons.run.record import used_settings
 from tempcons.run.report.outcome import report_of, write_outcome
 from tempcons.run.report.terminal import print_metrics
 from tempcons.video.clip import DEMO, FOLDER_FPS, ClipConfig, count_frames, open_clip
@@ -77,9 +78,11 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
     clip = open_clip(clip_config) if clip_config.path != DEMO or "clip.path" in typed else None
     codes, frame_ids = _select_frames(codes, clip, clip_config, path)
     family = build_dataclass(FamilyConfig, composed["family"], "family")
-    if result := find_result(path):
-        _warn_of_result(ResultFile.read(result), family)
     generator = _load_generator(family, trainer)
+    if file := find_result(path):
+        result = ResultFile.read(file)
+        _check_neighbours(result, slice(frame_ids[0], frame_ids[-1] + 1) if clip is None else slice(None))
+        _check_generator(result, generator)
     codes = _in_declared_shape(codes, generator, family.name, path)
     raw, composed = _resolved(config, origin, path.stem, is_spatial=codes.ndim > 3)
     check_folder(Path(output.cache))
@@ -96,14 +99,13 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
 
     with claim_folder(folder, named_inputs(config)) as claim:
         claim.reserve(*REPORT)
-        with explain_memory(trainer.name, has_own_codes=True), method.open_log(folder) as run_log:
+        with explain_memory(trainer.name, has_own_codes=True), method.open_log(claim.staging) as run_log:
             outcome = method.run(run_log, cached)
             with logged_stage("metrics and report"):
                 run_log.replay_epochs({name: outcome.phases[name].folder for name in outcome.epochs}, cache.reused)
                 input_path = str(clip.source if clip else path)
                 report = report_of(outcome, path.stem, fps, steps=cache.records, source=input_path)
-                files = write_outcome(folder, outcome, report)
-            claim.remove_earlier_run()
+                files = claim.publish(write_outcome(claim.staging, outcome, report))
             run_log.log_results(outcome.metrics, files)
     point_latest(folder, Path(output.root))
     print_metrics(report)
@@ -141,15 +143,22 @@ def _select_frames(codes: Tensor, clip: Clip | None, config: ClipConfig, path: P
     return codes[clip.frame_ids], clip.frame_ids
 
 
-def _warn_of_result(result: ResultFile, family: FamilyConfig) -> None:
-    """Warn if the codes of a run's result won't render that run's video."""
-    published = (result.header["generator"] or {}).get("name")
-    if result.changed_weights() and published in (None, family.generator):
+def _check_generator(result: ResultFile, generator: nn.Module) -> None:
+    """Raise InputError unless a generator is the one with which the codes of a run's result render that run's video."""
+    if not result.is_rendered_by(generator):
         setting = shlex.quote(f"family.generator={result.path}")
-        remedy = f"add {setting}" if published else "tempcons.load(FOLDER, generator) returns it"
-        log.warning("codes: they render their run's video only with its tuned generator; %s", remedy)
-    if len(set(np.diff(result.header["frame_ids"]))) > 1:
-        log.warning("codes: their run has left frames out, so they aren't neighbours; phase=both stores all frames")
+        remedy = f"add {setting}" if result.header["generator"] else "tempcons.load(FOLDER, generator) returns it"
+        finding = f"the codes in {result.path} render their video only with the tuned generator of their run"
+        raise InputError("codes", finding, f"{remedy}; for another generator, save them as a plain array")
+
+
+def _check_neighbours(result: ResultFile, selected: slice) -> None:
+    """Raise InputError if frames are missing between the selected codes of a run's result."""
+    gaps = np.diff(result.header["frame_ids"][selected])
+    stride = used_settings(result.path.parent).get("clip", {}).get("stride") or gaps.min()
+    if gaps.max() > stride:
+        finding = f"the run of {result.path} has left frames out, so its codes aren't neighbours"
+        raise InputError("codes", finding, "repeat that run with phase=both, which stores all frames")
 
 
 def _load_generator(family: FamilyConfig, trainer: TrainerConfig) -> nn.Module:

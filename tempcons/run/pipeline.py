@@ -33,8 +33,8 @@ def run_pipeline(config: Config, folder: str | Path) -> dict[str, float]:
     with (
         downloads,
         collect_reused() as reused,
-        claim_for_run(config, folder),
-        open_job(config, folder) as job,  # clip, networks, cache, loggers
+        claim_for_run(config, folder) as claim,
+        open_job(config, folder, claim) as job,  # clip, networks, cache, loggers
     ):
         edits: list[PersonResult] = []
         for person_config in configs_per_person(job):

@@ -23,6 +23,7 @@ from typing import Any
 from tempcons.base.cache import hash_file_once, hash_named_files, make_key, write_json
 from tempcons.base.cache.code_hash import hash_target
 from tempcons.base.cache.installation import installation_key
+from tempcons.base.runtime.folder_claim import claim_folder
 from tempcons.base.runtime.loaded_code import ipython_shell
 from tempcons.base.runtime.run_files import MANIFEST, RECORD
 from tempcons.base.settings import extension
@@ -31,6 +32,7 @@ from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import components_in
 from tempcons.base.settings.edit_texts import is_path, split_path, split_strength
 from tempcons.base.settings.folders import PACKAGE, make_importable
+from tempcons.base.settings.named_inputs import named_inputs
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.quoting import CLIP, FILES, WEIGHTS
 from tempcons.errors import InputError
@@ -50,7 +52,9 @@ STACKS = ("edit.stack", "people")
 
 @contextmanager
 def recorded(folder: Path, settings: Mapping[str, Any], origin: Origin) -> Iterator[None]:
-    """Write the record of the run inside this context, if it finishes. Its files and its code are hashed before it.
+    """Claim a folder for the run inside this context, and write its record if it finishes.
+
+    The run's files and its code are hashed before it.
 
     Args:
         settings: the run's resolved settings, nested. Those in its manifest take precedence.
@@ -63,14 +67,16 @@ def recorded(folder: Path, settings: Mapping[str, Any], origin: Origin) -> Itera
     code = code_digests(settings, Catalogue(origin.folders), with_edits=any(map(given.get, STACKS)))
     sources = {name: _relevant(flattened(values) | groups) for name, (values, groups) in origin.files.items()}
     typed = _relevant(origin.typed_values)
-    yield
-    unresolved = {name: value for values in (*sources.values(), typed) for name, value in values.items()}
-    values = unresolved | given | _relevant(flattened(used_settings(folder)))
-    values |= {name: value for name, value in typed.items() if "${" not in str(value)}
-    values |= _automatic_choices(values)
-    sources["environment"] = {name: values[name] for name, value in unresolved.items() if "${oc.env" in str(value)}
-    record = {"format": FORMAT, "finished": now(), "overrides": origin.overrides, "settings": values}
-    write_json(folder / RECORD, record | {"contents": contents, "code": code, "sources": sources})
+    with claim_folder(folder, named_inputs(settings)) as claim:
+        claim.reserve(RECORD)
+        yield
+        unresolved = {name: value for values in (*sources.values(), typed) for name, value in values.items()}
+        values = unresolved | given | _relevant(flattened(used_settings(folder)))
+        values |= {name: value for name, value in typed.items() if "${" not in str(value)}
+        values |= _automatic_choices(values)
+        sources["environment"] = {name: values[name] for name, value in unresolved.items() if "${oc.env" in str(value)}
+        record = {"format": FORMAT, "finished": now(), "overrides": origin.overrides, "settings": values}
+        write_json(claim.staging / RECORD, record | {"contents": contents, "code": code, "sources": sources})
 
 
 def now() -> str:
@@ -107,7 +113,12 @@ def read_json(path: Path, default: Any) -> Any:
     try:
         return json.loads(path.read_bytes()) if path.exists() else default
     except ValueError as error:
-        raise InputError("sweep", f"{path} is damaged", "copy it again, or delete it and repeat its run") from error
+        raise damaged(path) from error
+
+
+def damaged(path: Path) -> InputError:
+    """Return the error for a file of a run or a sweep that doesn't hold what it should."""
+    return InputError("sweep", f"{path} is damaged", "copy it again, or delete it and repeat its run")
 
 
 def input_contents(settings: Mapping[str, Any]) -> dict[str, str]:

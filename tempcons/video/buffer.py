@@ -118,14 +118,19 @@ class YuvBuffer:
         difference = np.subtract(after, before, dtype=np.int16)
         # 16-bit integers are several times as fast as floats. Chroma has four fractional bits until it is averaged.
         luma, *chroma = cv2.split(cv2.transform(difference, self._to_yuv[:, :3] * [[1], [16], [16]]))
-        self._add(self.planes[0][window], luma)
+        self.add(self.planes[0][window], luma)
         odd = [end % 2 for end in (rows.start, rows.stop, columns.start, columns.stop)]
         for plane, change in zip(self.planes[1:], chroma, strict=True):
             halved = _reduced(cv2.copyMakeBorder(change, *odd, cv2.BORDER_CONSTANT), 2)  # type: ignore[call-overload]
             part = plane[rows.start // 2 :, columns.start // 2 :][: halved.shape[0], : halved.shape[1]]
-            self._add(part, (halved + 8) >> 4)
+            self.add(part, (halved + 8) >> 4)
 
-    def _add(self, part: np.ndarray, change: np.ndarray) -> None:
+    def to_yuv(self, rgb: np.ndarray) -> np.ndarray:
+        """Convert float RGB (h, w, 3), from 0 to 255, to the values of the planes."""
+        return cv2.transform(rgb, self._to_yuv)
+
+    def add(self, part: np.ndarray, change: np.ndarray) -> None:
+        """Add a change of int16 to a part of one of the planes."""
         part[:] = (part.astype(np.int16) + change).clip(np.int16(0), np.int16(self._white))
 
 
@@ -146,9 +151,9 @@ def _upsampled(plane: np.ndarray, window: Window, step: int, size: tuple[int, ..
 
 
 def is_planar(video: VideoInfo, first: av.VideoFrame) -> bool:
-    """Whether the decoded frames of a video, like the ``first``, are as shown but for their orientation."""
+    """Whether the decoded frames of a video, like the ``first``, are as shown but for their orientation and colours."""
     is_whole = video.size == video.orientation.size(first.height, first.width) and not video.changes_size
-    return first.format.name in PLANAR and video.colour.is_standard and is_whole and min(video.size) >= 2
+    return first.format.name in PLANAR and is_whole and min(video.size) >= 2
 
 
 def _planes(frame: av.VideoFrame, dtype: np.dtype) -> list[np.ndarray]:

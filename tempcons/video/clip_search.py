@@ -1,4 +1,4 @@
-"""Searches folders for clips, at any depth, and keeps tempcons' own results out of them."""
+"""Searches folders for clips, and keeps tempcons' own results out of them."""
 
 import logging
 import os
@@ -10,8 +10,8 @@ from tempcons.base.cache.usage import RUNS
 from tempcons.base.runtime.run_files import is_run_folder
 from tempcons.base.settings.saved_run import SWEEP_FILE
 from tempcons.errors import InputError
-from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, holds_frames, image_paths, videos_and_subfolders
-from tempcons.video.limits import MAX_FOLDER_FILES
+from tempcons.video.images import IMAGE_SUFFIXES, holds_frames, image_paths, is_video_file, videos_and_subfolders
+from tempcons.video.limits import MAX_FOLDER_DEPTH, MAX_FOLDER_FILES
 from tempcons.video.read import open_video
 
 log = logging.getLogger(__name__)
@@ -26,16 +26,17 @@ class Search:
     clips: list[Path] = field(default_factory=list)
     pictures: list[Path] = field(default_factory=list)  # images that are no frames, such as thumbnails
     beside_frames: list[Path] = field(default_factory=list)  # videos and subfolders in a folder of frames
+    subfolders: list[Path] = field(default_factory=list)  # those of a folder with videos, which aren't searched
     results: list[Path] = field(default_factory=list)  # videos, runs, sweeps and caches that tempcons wrote
     has_originals: bool = False  # whether the clips are other than tempcons' results
     picture_folders: list[Path] = field(default_factory=list)  # the searched folders in which ``pictures`` lie
     _visited: set[str] = field(default_factory=set)
 
-    def add(self, path: Path) -> None:
-        """Add a file, or all that a folder holds; InputError if that is too much."""
+    def add(self, path: Path, depth: int = 0) -> None:
+        """Add a file, a folder's videos, or if it has none the clips of its subfolders; InputError if too many."""
         if os.path.isdir(path):
-            self._add_folder(path)
-        elif path.suffix.lower() in VIDEO_SUFFIXES:
+            self._add_folder(path, depth)
+        elif is_video_file(path):
             self.clips.append(path)
         elif path.suffix.lower() in IMAGE_SUFFIXES:
             self.pictures.append(path)
@@ -44,15 +45,15 @@ class Search:
         """Name what was left out."""
         _warn(self.pictures, "pictures that aren't the numbered frames of a clip")
         _warn(self.beside_frames, "what lies beside the frames of a clip")
+        unsearched = [path for path in self.subfolders if os.path.realpath(path) not in self._visited]
+        _warn(unsearched, "the subfolders beside videos, which a pattern with ** would take")
         _warn(self.results, "tempcons' own results")
 
-    def _add_folder(self, folder: Path) -> None:
+    def _add_folder(self, folder: Path, depth: int) -> None:
         if (target := os.path.realpath(folder)) in self._visited:  # a link may lead back up
             return
         self._visited.add(target)
-        if len(self._visited) > MAX_FOLDER_FILES:
-            finding = f"the search for clips ended at {folder}, after {MAX_FOLDER_FILES} folders"
-            raise InputError("clip", finding, "give a smaller folder, or a text file that lists the clips")
+        check_search(folder, len(self._visited), depth)
         if not os.access(folder, os.R_OK):  # its job fails, with the reason
             self.clips.append(folder)
             return
@@ -64,11 +65,24 @@ class Search:
         if pictures := image_paths(folder):
             self.pictures += pictures
             self.picture_folders.append(folder)
+        has_videos = any(not os.path.isdir(child) and not _is_edited_video(child) for child in children)
         for child in children:
             if is_result_folder(child):
                 self.results.append(child)
+            elif has_videos and os.path.isdir(child):  # such as masks, or old takes
+                self.subfolders.append(child)
             else:
-                self.add(child)
+                self.add(child, depth + 1)
+
+
+def check_search(folder: Path, count: int, depth: int) -> None:
+    """Raise InputError if a search has reached its ``count``-th folder at some depth, and that is too much."""
+    remedy = "give a smaller folder, or a text file that lists the clips"
+    if count > MAX_FOLDER_FILES:
+        raise InputError("clip", f"the search for clips ended at {folder}, after {MAX_FOLDER_FILES} folders", remedy)
+    if depth > MAX_FOLDER_DEPTH:
+        finding = f"{folder.parents[depth - 1]} has folders that are nested more than {MAX_FOLDER_DEPTH} deep"
+        raise InputError("clip", finding, remedy)
 
 
 def find_clips(paths: Iterable[Path]) -> Search:

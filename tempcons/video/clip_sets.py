@@ -4,14 +4,14 @@ import codecs
 import glob
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from fnmatch import fnmatch
 from itertools import takewhile
 from pathlib import Path
 
 from tempcons.errors import InputError
 from tempcons.video.clip import DEMO
-from tempcons.video.clip_search import Search, find_clips, is_result_folder
+from tempcons.video.clip_search import Search, check_search, find_clips, is_result_folder
 from tempcons.video.images import is_photo, natural_key
 from tempcons.video.read import check_source
 
@@ -22,7 +22,7 @@ NAME_THE_RESULTS = "to edit results again, name their files, as in 'outputs/*/*/
 def clips_in_set(name: str) -> list[str] | None:
     """Return the paths of a set of clips; None if ``name`` is a single clip, such as a folder of frames, or is missing.
 
-    A warning names the pictures, videos and results that are left out.
+    A warning names the pictures, videos, subfolders and results that are left out.
 
     Raises:
         InputError: a pattern or a text file names no clip, or a folder holds only runs or is too large to search.
@@ -67,7 +67,7 @@ def matching_clips(patterns: Sequence[str], excluded: Sequence[str] = ()) -> lis
 
 def _search_pattern(pattern: str, excluded: Sequence[str]) -> Search:
     """Find the clips of one pattern. Runs, sweeps and caches count only if the pattern points at them."""
-    names = sorted(glob.glob(pattern, recursive=True), key=natural_key)
+    names = sorted(map(str, _expand(Path(pattern))), key=natural_key)
     matches = [path for path in map(Path, names) if not _is_excluded(path, excluded)]
     parts = Path(pattern).parts
     start = Path(*takewhile(lambda part: not glob.has_magic(part), parts))
@@ -81,6 +81,32 @@ def _search_pattern(pattern: str, excluded: Sequence[str]) -> Search:
     if not search.clips:  # then the pattern asks for a rare format
         search.clips = [path for path in others if path.is_file() and not is_photo(path)]
     return search
+
+
+def _expand(pattern: Path) -> Iterator[Path]:
+    """Yield the matches of a pattern. The standard library's ``**`` would follow links that lead back up for ever."""
+    if "**" not in pattern.parts:
+        yield from map(Path, glob.glob(str(pattern)))
+        return
+    index = pattern.parts.index("**")
+    rest = pattern.parts[index + 1 :] or ("*",)
+    for start in filter(os.path.isdir, glob.glob(str(Path(*pattern.parts[:index])))):
+        if index == len(pattern.parts) - 1:
+            yield Path(start)
+        for folder in _folders_from(Path(start)):
+            yield from _expand(Path(glob.escape(str(folder)), *rest))
+
+
+def _folders_from(start: Path) -> Iterator[Path]:
+    """Yield a folder and all visible ones below it, each once."""
+    visited = set()
+    for parent, children, _ in os.walk(start, followlinks=True):
+        is_new = os.path.realpath(parent) not in visited
+        children[:] = sorted(name for name in children if is_new and name[0] != ".")
+        if is_new:
+            visited.add(os.path.realpath(parent))
+            check_search(Path(parent), len(visited), len(Path(parent).parts) - len(start.parts))
+            yield Path(parent)
 
 
 def _result_folder_of(path: Path, start: Path) -> Path | None:

@@ -7,6 +7,7 @@ from av.video.reformatter import ColorRange, ColorTrc, Interpolation
 
 BT709, BT601, BT2020 = 1, 6, 9
 UNSPECIFIED = 2
+RGB_MATRIX = 0
 # Luma weights of red and blue for each matrix that FFmpeg supports.
 LUMA_WEIGHTS = {
     BT709: (0.2126, 0.0722),

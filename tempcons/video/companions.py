@@ -13,10 +13,12 @@ import av
 from av.container import InputContainer, OutputContainer
 from av.subtitles.stream import SubtitleStream
 
+from tempcons.video.location import has_position, is_location_tag, log_left_out
+from tempcons.video.read import open_video
+
 log = logging.getLogger(__name__)
 
 FILE_FORMAT_TAGS = {"major_brand", "minor_version", "compatible_brands", "encoder", "duration", "timecode"}
-LOCATION_KEYWORDS = ("location", "gps", "xyz")  # a tag whose name contains one of these is a GPS position
 SUBTITLE_CODECS = {"mp4": "mov_text", "mov": "mov_text", "matroska": "ass", "webm": "webvtt"}
 TRACK_TAGS = ("language", "title", "handler_name")
 # These languages have two codes, and FFmpeg writes only one of them into a MOV.
@@ -32,6 +34,7 @@ class Part:
     start_s: float = 0.0
     end_s: float = math.inf
     with_location: bool = True  # whether to copy the GPS position with the metadata
+    joins_s: tuple[float, ...] = ()  # see :attr:`~tempcons.video.display.VideoInfo.joins_s`
 
     def clip(self, start_s: float, end_s: float) -> tuple[float, float] | None:
         """Intersect a time span of the source with this part, in seconds from the part's start; None if it is empty."""
@@ -43,20 +46,22 @@ class Part:
 def container_metadata(source: InputContainer, part: Part) -> dict[str, str]:
     """Return the tags to copy, such as title and date. Matroska's upper-case names are converted to lower case."""
     tags = {name.lower() if name.isupper() else name: value for name, value in source.metadata.items()}
-    location = {
-        name for name in tags if not part.with_location and any(word in name.lower() for word in LOCATION_KEYWORDS)
-    }
-    if location:
-        log.info("render: the GPS position of %s is left out; render.keep_location=true keeps it", part.source.name)
-    return {name: value for name, value in tags.items() if name not in FILE_FORMAT_TAGS | location}
+    return _without_location({name: value for name, value in tags.items() if name not in FILE_FORMAT_TAGS}, part)
 
 
-def copy_track_metadata(track: av.stream.Stream, output: av.stream.Stream) -> None:
+def _without_location(tags: dict[str, str], part: Part) -> dict[str, str]:
+    kept = {name: value for name, value in tags.items() if part.with_location or not is_location_tag(name, value)}
+    if len(kept) < len(tags):
+        log_left_out("the GPS position", part.source)
+    return kept
+
+
+def copy_track_metadata(track: av.stream.Stream, output: av.stream.Stream, part: Part) -> None:
     """Copy the language and name of a track to an output track."""
     tags = {name: track.metadata[name] for name in TRACK_TAGS if name in track.metadata}
     if output.container.format.name == "mov" and "language" in tags:
         tags["language"] = MOV_LANGUAGE_CODES.get(tags["language"], tags["language"])
-    output.metadata.update(tags)
+    output.metadata.update(_without_location(tags, part))
 
 
 def clipped_chapters(source: InputContainer, part: Part) -> list[Any]:
@@ -65,7 +70,8 @@ def clipped_chapters(source: InputContainer, part: Part) -> list[Any]:
     for chapter in source.chapters():
         tick_s = float(chapter["time_base"] or 1)
         if span := part.clip(chapter["start"] * tick_s, chapter["end"] * tick_s):
-            chapters.append({**chapter, "start": round(span[0] / tick_s), "end": round(span[1] / tick_s)})
+            times = {"start": round(span[0] / tick_s), "end": round(span[1] / tick_s)}
+            chapters.append({**chapter, **times, "metadata": _without_location(chapter["metadata"], part)})
     return chapters
 
 
@@ -84,7 +90,10 @@ def _is_text(track: SubtitleStream) -> bool:
 def subtitle_packets(container: OutputContainer, source: InputContainer, part: Part) -> Iterator[av.Packet]:
     """Yield the subtitle packets of a part, with times relative to its start."""
     tracks = {track.index: track for track in source.streams.subtitles if _is_text(track)}
-    output = {index: _add_subtitle_track(container, track) for index, track in tracks.items()}
+    for index in _tracks_with_position(part.source) if tracks and not part.with_location else ():
+        log_left_out("a text track with the GPS position", part.source)
+        del tracks[index]
+    output = {index: _add_subtitle_track(container, track, part) for index, track in tracks.items()}
     origin_s = (source.start_time or 0) / av.time_base
     for packet in source.demux(*tracks.values()) if tracks else ():
         if packet.pts is None or not packet.size:
@@ -100,6 +109,13 @@ def subtitle_packets(container: OutputContainer, source: InputContainer, part: P
                 yield text
 
 
+def _tracks_with_position(source: Path) -> set[int]:
+    """Return the indices of the text tracks that give a position at any time, as those of drones and dashcams do."""
+    with open_video(source) as video:
+        packets = video.demux(*filter(_is_text, video.streams.subtitles))
+        return {packet.stream.index for packet in packets if packet.size and has_position(bytes(packet))}
+
+
 def _convert_subtitle(output: SubtitleStream, packet: av.Packet) -> av.Packet | None:
     """Convert a subtitle packet to the output track's codec; return None if it has no text."""
     if packet.stream.codec.name == output.codec.name:
@@ -108,12 +124,12 @@ def _convert_subtitle(output: SubtitleStream, packet: av.Packet) -> av.Packet | 
     return output.codec_context.encode_subtitle(subtitle) if subtitle else None
 
 
-def _add_subtitle_track(container: OutputContainer, track: SubtitleStream) -> SubtitleStream:
+def _add_subtitle_track(container: OutputContainer, track: SubtitleStream, part: Part) -> SubtitleStream:
     """Add an output track for the same subtitles, in the codec that the container supports."""
     track.codec_context.open(strict=False)  # fills in ``subtitle_header``, which holds the text styles
     output = container.add_stream(SUBTITLE_CODECS[container.format.name])
     assert isinstance(output, SubtitleStream)
     output.codec_context.subtitle_header = track.codec_context.subtitle_header
-    copy_track_metadata(track, output)
+    copy_track_metadata(track, output, part)
     output.disposition = track.disposition
     return output

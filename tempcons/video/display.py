@@ -17,8 +17,6 @@ from tempcons.video.colour import ACCURATE, Colour
 from tempcons.video.tone_map import tone_map
 from tempcons.video.tracks import Crop
 
-# Colours outside BT.709 are compressed, not clipped.
-GAMUT_MAPPED = "intent=perceptual:out_transfer=bt709:out_primaries=bt709:out_color_matrix=bt709"
 TO_PLANAR_16_BIT = ("format", "gbrap16le")
 # For each of FFmpeg's packings of 3D video: its name with the left view first, and with the right one first.
 STEREO_MODES = {
@@ -103,6 +101,10 @@ class VideoInfo:
     is_animation: bool = False  # a WebP, PNG or AVIF, which Pillow reads
     stereo_mode: str | None = None  # see :func:`stereo_mode`
     is_spherical: bool = False
+    mastering_boxes: bytes = b""  # see :mod:`.display_boxes`
+    spherical_box: bytes = b""
+    # If the file is joined from recordings that each count their own time: what to add to the times of each later one.
+    joins_s: tuple[float, ...] = ()
 
     def __len__(self) -> int:
         return len(self.timestamps_s)
@@ -123,12 +125,10 @@ def frame_converter(video: VideoInfo, deep: bool = False) -> Callable[[av.VideoF
         scale += ":force_original_aspect_ratio=decrease"
     # Converting through planar RGB gives the same pixels in half the time.
     to_rgb = [("format", name) for name in (["rgba"] if video.has_alpha else ["gbrp", "rgb24"])]
-    if deep or colour.is_hdr:
+    if deep or not colour.is_standard:
         to_rgb = [("format", name) for name in (["rgba64le"] if video.has_alpha else ["gbrp16le", "rgb48le"])]
     rgb_options = f"flags={int(ACCURATE)}:in_color_matrix={video.colour.space}"
     filters = [("scale", scale), *to_rgb]
-    if not colour.is_standard and not colour.is_hdr:
-        filters = [("scale", f"{scale}:{GAMUT_MAPPED}"), *to_rgb]
     if video.crop is not None:  # crop in RGB, since neighbouring pixels have a common chroma sample
         crop = "{width}:{height}:{left}:{top}".format(**asdict(video.crop))
         filters = [("scale", rgb_options), TO_PLANAR_16_BIT, ("crop", crop), *filters]
@@ -137,7 +137,7 @@ def frame_converter(video: VideoInfo, deep: bool = False) -> Callable[[av.VideoF
     if video.changes_size:
         filters += [("pad", f"{width}:{height}:-1:-1")]
 
-    @cache  # building the lookup table for a wide gamut takes seconds
+    @cache
     def graph_for(width: int, height: int, pixel_format: str) -> Graph:
         graph = Graph()
         source = graph.add_buffer(
@@ -153,7 +153,7 @@ def frame_converter(video: VideoInfo, deep: bool = False) -> Callable[[av.VideoF
             graph = graph_for(frame.width, frame.height, frame.format.name)
             graph.vpush(frame)
             picture = graph.vpull().to_ndarray()
-        if colour.is_hdr:
+        if not colour.is_standard:
             picture = tone_map(picture, colour.transfer, colour.primaries, deep)
         return video.orientation.apply(picture)
 

@@ -12,7 +12,7 @@ from av.video.stream import VideoStream
 
 from tempcons.base.runtime.cpu_quota import available_cpus
 from tempcons.video.buffer import YuvBuffer
-from tempcons.video.colour import ACCURATE, Colour, default_colour
+from tempcons.video.colour import ACCURATE, RGB_MATRIX, Colour, default_colour
 from tempcons.video.companions import Part
 
 TICKS_PER_SECOND = 90_000  # time base for variable frame rates
@@ -44,6 +44,7 @@ class VideoSettings:
     comment: str = COMMENT  # metadata tag that marks the video as edited
     timecode: str | None = None  # the timecode of the first frame
     deep_as_hevc: bool = False  # write 10 bits as HEVC instead of H.264, since phones play only the former
+    boxes: bytes = b""  # the mastering data, and the 3D and 360° flags; see :mod:`.display_boxes`
 
 
 def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings) -> VideoStream:
@@ -70,11 +71,13 @@ def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings
     if codec == "libx265":
         context.thread_count = min(context.thread_count, MAX_HEVC_THREADS)
         context.codec_tag = "hvc1"  # Apple's players refuse the default, hev1
-    if pixel_format.startswith("yuv"):
-        colour = settings.colour or default_colour(shape[:2])
-        context.colorspace = colour.space
+    colour = settings.colour or default_colour(shape[:2])
+    if pixel_format.startswith("yuv") or not colour.is_standard:
         context.color_primaries = colour.primaries
         context.color_trc = colour.transfer
+        context.colorspace = RGB_MATRIX
+    if pixel_format.startswith("yuv"):
+        context.colorspace = colour.space
         # ProRes has no flag for the range, and is always read as video range.
         context.color_range = ColorRange.JPEG if colour.full_range and codec != "prores_ks" else ColorRange.MPEG
     return stream
@@ -86,6 +89,8 @@ def _choose_codec(container: str, first: Pixels, settings: VideoSettings) -> tup
     quality = {"crf": str(max(1, settings.crf))}
     is_deep = first.dtype == np.uint16
     has_alpha = first.shape[2] == 4
+    if settings.lossless and isinstance(first, YuvBuffer):
+        return "libx264", first.frame.format.name, {"qp": "0"} | REPRODUCIBLE
     if settings.lossless and is_deep:
         return "png", "rgba64be" if has_alpha else "rgb48be", {}
     if settings.lossless:
@@ -126,7 +131,10 @@ def _to_av_frame(pixels: np.ndarray, stream: VideoStream) -> av.VideoFrame:
     rgb_format = RGB_FORMATS[pixels.shape[2], pixels.itemsize]
     context = stream.codec_context
     frame = av.VideoFrame.from_ndarray(np.ascontiguousarray(pixels[: stream.height, : stream.width]), format=rgb_format)
-    if not str(stream.pix_fmt).startswith("yuv"):
-        return frame
-    colour = {"dst_colorspace": context.colorspace, "dst_color_range": context.color_range}
-    return frame.reformat(format=stream.pix_fmt, interpolation=ACCURATE, **colour)  # type: ignore[arg-type]
+    if str(stream.pix_fmt).startswith("yuv"):
+        colour = {"dst_colorspace": context.colorspace, "dst_color_range": context.color_range}
+        frame = frame.reformat(format=stream.pix_fmt, interpolation=ACCURATE, **colour)  # type: ignore[arg-type]
+    # PNG and ProRes store these with each frame.
+    frame.color_primaries = context.color_primaries
+    frame.color_trc = context.color_trc
+    return frame

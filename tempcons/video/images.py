@@ -22,6 +22,10 @@ IMAGE_SUFFIXES |= {".heic", ".heif", ".hif", ".avif"}
 VIDEO_SUFFIXES = {".mp4", ".m4v", ".mov", ".mkv", ".webm", ".avi", ".mts", ".m2ts", ".ts", ".mpg", ".mpeg", ".vob"}
 VIDEO_SUFFIXES |= {".wmv", ".flv", ".3gp", ".mxf", ".ogv", ".gif", ".mjpg", ".mjpeg"}
 VIDEO_SUFFIXES |= {".f4v", ".3g2", ".asf", ".dv", ".y4m"}
+TYPESCRIPT_SUFFIXES = {".ts", ".mts"}
+# Each packet of a transport stream begins with the letter G, and has 188, 192 or 204 bytes.
+TRANSPORT_STREAM = re.compile(rb"(G.{187}){3}|(G.{191}){3}|(G.{203}){3}", re.DOTALL)
+HEADER_BYTES = 2048
 RAW_SUFFIXES = {".dng", ".cr2", ".cr3", ".nef", ".arw", ".raf", ".orf", ".rw2"}
 UNSUPPORTED_SUFFIXES = RAW_SUFFIXES | {".jxl", ".psd", ".exr", ".svg"}
 # Detected by content unless the suffix is a video's. Not TIFF: camera raw files pass for it, and yield their preview.
@@ -42,6 +46,15 @@ def is_photo(path: Path) -> bool:
             return not getattr(image, "is_animated", False)
     except DECODER_ERRORS:
         return False
+
+
+def is_video_file(path: Path) -> bool:
+    """Whether a path has the suffix of a video. TypeScript uses two of these, so their content is checked too."""
+    suffix = path.suffix.lower()
+    if suffix not in TYPESCRIPT_SUFFIXES or not os.path.isfile(path) or not os.access(path, os.R_OK):
+        return suffix in VIDEO_SUFFIXES
+    with path.open("rb") as file:
+        return TRANSPORT_STREAM.search(file.read(HEADER_BYTES)) is not None
 
 
 def source_profile(source: Path) -> bytes | None:
@@ -73,7 +86,7 @@ def image_paths(folder: Path) -> list[Path]:
 
 def videos_and_subfolders(folder: Path) -> list[Path]:
     """List what may be or hold a clip in a folder, in natural order."""
-    return [path for path in _visible_files(folder) if path.suffix.lower() in VIDEO_SUFFIXES or os.path.isdir(path)]
+    return [path for path in _visible_files(folder) if is_video_file(path) or os.path.isdir(path)]
 
 
 def holds_frames(folder: Path) -> bool:
@@ -89,7 +102,7 @@ def holds_frames(folder: Path) -> bool:
 
 def separate_videos(folder: Path) -> list[Path]:
     """List the videos of a folder in natural order, or none if it holds the frames of one clip."""
-    videos = [path for path in _visible_files(folder) if path.suffix.lower() in VIDEO_SUFFIXES]
+    videos = list(filter(is_video_file, _visible_files(folder)))
     return videos if videos and not holds_frames(folder) else []
 
 

@@ -8,6 +8,7 @@ MAX_PHOTO_PIXELS = 250_000_000  # phones take up to 200 million
 MAX_FRAME_PIXELS = 8192 * 8192  # twice the pixels of 8K
 MAX_SIDE = 32_000  # the longest side in px, since OpenCV's remap indexes with 16 bits
 MAX_FOLDER_FILES = 50_000  # half an hour at 25 frames per second
+MAX_FOLDER_DEPTH = 50  # of a search for clips
 
 
 def check_photo_size(path: Path, height: int, width: int) -> None:

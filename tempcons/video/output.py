@@ -16,7 +16,7 @@ from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.errors import ConfigError
 from tempcons.video.buffer import RgbBuffer, YuvBuffer, is_planar
 from tempcons.video.clip_frames import Clip
-from tempcons.video.depth import add_change, restore_depth, source_depth, with_channels
+from tempcons.video.depth import add_change, edit_layers, restore_depth, source_depth, with_channels
 from tempcons.video.encode import COMMENT, VideoSettings
 from tempcons.video.image_file import read_image
 from tempcons.video.images import is_photo
@@ -39,7 +39,7 @@ class RenderConfig:
     lossless: bool  # exact RGB (not every player shows it) instead of a good copy
     crf: int  # quality of the good copy, 0 to 51; 16 is hard to tell from the original
     layer: bool = False  # also write what was changed alone, to lay over the source in an editing program
-    keep_depth: bool = True  # a source with more than 8 bits gives a 10-bit video or a 16-bit photo
+    keep_depth: bool = True  # keep more than 8 bits, and a video's HDR or wide gamut
     keep_location: bool = False  # copy the source's GPS position
 
     def __post_init__(self) -> None:
@@ -88,6 +88,8 @@ def editable_planes(clip: Clip, config: RenderConfig) -> Iterator[YuvBuffer] | N
     if config.lossless or config.label or clip.reader == "images":
         return None
     video = probe(clip.source, int(clip.frame_ids[-1]))
+    if not video.colour.is_standard:
+        return None
     decoded = decode_frames(video, clip.frame_ids.tolist())
     first = next(decoded)
     if not is_planar(video, first) or (video.depth > 8 and not config.keep_depth):
@@ -113,7 +115,7 @@ def write_full(
     """
     settings = _video_settings(clip, config, made_by, is_draft)
     kind, deep = choose_format(clip, config)
-    frames = restore_depth(_labelled(edited, config, targets.title), clip, deep, clip.has_alpha)
+    frames = restore_depth(_labelled(edited, config, targets.title), clip, deep, clip.has_alpha, settings.colour)
     with running(WRITE_VIDEO), opencv_in_one_thread():  # the frames are pasted in several
         files = {"full": write_video(targets.folder / f"{targets.full}.{kind}", frames, settings)}
     return files | _write_layer(targets, edited, clip, config, settings)
@@ -127,7 +129,7 @@ def choose_format(clip: Clip, config: RenderConfig) -> tuple[str, bool]:
 
 
 def _video_settings(clip: Clip, config: RenderConfig, made_by: str, is_draft: bool) -> VideoSettings:
-    settings = settings_like(clip.source, clip.fps, clip.timestamps_s, config.keep_location)
+    settings = settings_like(clip.source, clip.fps, clip.timestamps_s, config.keep_location, config.keep_depth)
     comment = f"{COMMENT}: {made_by}"
     return replace(settings, lossless=config.lossless, crf=config.crf, is_draft=is_draft, comment=comment)
 
@@ -142,7 +144,7 @@ def _write_layer(
 ) -> dict[str, Path]:
     if not config.layer:
         return {}
-    layers = change_layers(clip.frames.stream(), _labelled(edited, config, "writing the layer"))
+    layers = edit_layers(_labelled(edited, config, "writing the layer"), clip, settings.colour)
     path = targets.folder / f"{targets.layer}.mov"
     return {"layer": write_video(path, layers, replace(settings, lossless=False, source=None))}
 

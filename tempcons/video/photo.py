@@ -3,8 +3,10 @@
 import logging
 import struct
 import zlib
+from collections.abc import MutableMapping
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import cv2
 import numpy as np
@@ -13,6 +15,7 @@ from PIL import ExifTags, Image, PngImagePlugin
 from tempcons.video.encode import COMMENT
 from tempcons.video.image_file import open_image
 from tempcons.video.images import is_photo
+from tempcons.video.location import has_position, log_left_out
 from tempcons.video.profiles import rgb_profile
 from tempcons.video.write import atomic_file
 
@@ -56,15 +59,25 @@ def _filtered_exif(original: Image.Exif, source: Path, keep_location: bool) -> b
     exif = Image.Exif()
     copied = [ExifTags.Base[name].value for name in COPIED_TAGS]
     exif.update({tag: original[tag] for tag in copied if tag in original})
-    if camera := dict(original.get_ifd(ExifTags.IFD.Exif)):
-        camera.pop(ExifTags.IFD.Interop, None)  # an offset into the source
+    camera = dict(original.get_ifd(ExifTags.IFD.Exif))
+    camera.pop(ExifTags.IFD.Interop, None)  # an offset into the source
+    position = original.get_ifd(ExifTags.IFD.GPSInfo)
+    if not keep_location:
+        camera.pop(ExifTags.IFD.MakerNote, None)  # its format is the maker's own, and some put the place there
+        texts = [*_drop_positions(exif), *_drop_positions(camera)]
+        if position or texts:
+            log_left_out("the GPS position", source)
+    elif position:
+        exif[ExifTags.IFD.GPSInfo] = position
+    if camera:
         exif[ExifTags.IFD.Exif] = camera
-    if position := original.get_ifd(ExifTags.IFD.GPSInfo):
-        if keep_location:
-            exif[ExifTags.IFD.GPSInfo] = position
-        else:
-            log.info("render: the GPS position of %s is left out; render.keep_location=true keeps it", source.name)
     return exif.tobytes() if exif else b""
+
+
+def _drop_positions(tags: MutableMapping[int, Any]) -> list[Any]:
+    """Remove the texts that give a position, such as a drone's description, and return them."""
+    found = [tag for tag, value in tags.items() if isinstance(value, str | bytes) and has_position(value)]
+    return list(map(tags.pop, found))
 
 
 def write_photo(stem: Path, pixels: np.ndarray, metadata: PhotoMetadata, lossless: bool = False) -> Path:

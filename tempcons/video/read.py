@@ -20,8 +20,9 @@ from tempcons.errors import InputError, NoVideoTrackError, UnreadableFileError
 from tempcons.video.animation import is_animation, probe_animation, read_animation
 from tempcons.video.colour import detect_colour
 from tempcons.video.display import VideoInfo, display_orientation, frame_converter, is_spherical, stereo_mode
+from tempcons.video.display_boxes import mastering_boxes, spherical_box
 from tempcons.video.limits import MAX_FRAME_PIXELS, check_frame_size
-from tempcons.video.scan import Ticks, is_constant_rate, mean_rate, scan, ticks_to_seconds
+from tempcons.video.scan import Ticks, is_constant_rate, mean_rate, one_after_another, scan, ticks_to_seconds
 from tempcons.video.timecode import start_timecode
 from tempcons.video.tracks import clean_aperture, colour_tagger, decode_track, needs_alpha_decoder, video_track
 
@@ -121,18 +122,21 @@ def _probe_video(path: Path, last: int | None) -> VideoInfo:
     with open_video(path) as container:
         stream = video_track(container)
         retag = colour_tagger(stream)
-        ticks, frame, sizes = scan(container, path, last)
+        ticks, frame, sizes, is_joined = scan(container, path, last)
         if set(ticks) != {None} and (frame.interlaced_frame or None in ticks):
             ticks = _decode_times(path, last)
         nominal = stream.average_rate or stream.guessed_rate or Fraction(25)
         known = [tick for tick in ticks if tick is not None]
+        joins_s: tuple[float, ...] = ()
         if len(known) == len(ticks):
+            if is_joined:
+                known, joins_s = one_after_another(known, float(stream.time_base or 1), nominal)
             start_s = (container.start_time or 0) / av.time_base
             times = ticks_to_seconds(known, float(stream.time_base or 1), nominal) - start_s
         else:
             times = np.arange(len(ticks)) / float(nominal)
         # AVI numbers its frames in coding order, not display order.
-        has_unique_pts = len(set(known)) == len(ticks) and container.format.name != "avi"
+        has_unique_pts = len(set(known)) == len(ticks) and container.format.name != "avi" and not is_joined
         fps = mean_rate(times, nominal)
         orientation = display_orientation(frame)
         # The alpha values of raw video, as screen recorders write it, are meaningless.
@@ -160,6 +164,9 @@ def _probe_video(path: Path, last: int | None) -> VideoInfo:
             timecode=start_timecode(container),
             stereo_mode=stereo_mode(frame),
             is_spherical=is_spherical(frame),
+            mastering_boxes=mastering_boxes(frame),
+            spherical_box=spherical_box(frame),
+            joins_s=joins_s,
         )
 
 

@@ -26,11 +26,12 @@ Ticks = list[int | None]
 Sizes = Counter[tuple[int, int]]
 
 
-def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks, av.VideoFrame, Sizes]:
-    """Return the presentation times in ticks, the first frame, and the frame sizes of a video.
+def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks, av.VideoFrame, Sizes, bool]:
+    """Return the presentation times in ticks, the first frame, the frame sizes, and whether a video is joined.
 
     Frames that an edit list hides are excluded. A time is None if the file has no valid one. The sizes (H, W) are
-    counted over the keyframes, and can differ in recorded video calls.
+    counted over the keyframes, and can differ in recorded video calls. In a joined video, the time jumps back where
+    another recording begins.
 
     Args:
         container: a video that was just opened.
@@ -45,7 +46,7 @@ def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks
     first = None
     end_s = 0.0
     decoding_time = 0
-    is_joined = False
+    first_join = 0  # the number of packets before it
     try:
         for packet in container.demux():
             if packet.pts is not None:
@@ -54,8 +55,9 @@ def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks
                 continue
             if packet.size and not packet.is_discard:
                 shown_ticks.append(packet.pts)
-                if packet.dts is not None and len(shown_ticks) > 1:
-                    is_joined |= float((decoding_time - packet.dts) * packet.time_base) > MAX_BACKWARD_JUMP_S
+                jump_s = 0 if packet.dts is None else (decoding_time - packet.dts) * packet.time_base
+                if jump_s > MAX_BACKWARD_JUMP_S:
+                    first_join = first_join or len(shown_ticks) - 1
                 decoding_time = packet.dts or 0
             if first is None:
                 first = next(iter(stream.decode(packet)), None)
@@ -77,15 +79,29 @@ def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks
         log.warning("clip: %s, including all that are needed", finding)
     if first is not None and first.pts is not None and container.format.name != "avi":
         # A recording may start between two keyframes; players show it from the next one on.
-        shown_ticks = [pts for pts in shown_ticks if pts is None or pts >= first.pts]
-    if is_joined:
-        finding = f"{path} is joined from recordings that each count their time from the start"
-        log.warning("clip: %s; it gets a constant rate, and audio for the first recording only", finding)
-        shown_ticks = [None] * len(shown_ticks)
+        later = first_join or len(shown_ticks)
+        shown_ticks[:later] = [pts for pts in shown_ticks[:later] if pts is None or pts >= first.pts]
     if first is None or not shown_ticks:
         raise UnreadableFileError("clip", f"{path} shows no frames", "check that it plays")
     sizes[first.height, first.width] += 1
-    return shown_ticks, first, sizes
+    return shown_ticks, first, sizes, first_join > 0
+
+
+def one_after_another(ticks: Sequence[int], tick_s: float, rate: Fraction) -> tuple[list[int], tuple[float, ...]]:
+    """Shift the recordings of a joined video, so that each begins where the one before has ended.
+
+    Returns:
+        The frames' new ticks, and the shift in seconds of each recording after the first.
+    """
+    jumps = np.flatnonzero(np.diff(ticks) * tick_s < -MAX_BACKWARD_JUMP_S) + 1
+    first, *later = np.split(np.asarray(ticks), jumps)
+    shifted = first.tolist()
+    shifts_s = []
+    for recording in later:
+        shift = max(shifted) + round(1 / (rate * tick_s)) - int(recording.min())
+        shifted += (recording + shift).tolist()
+        shifts_s.append(shift * tick_s)
+    return shifted, tuple(shifts_s)
 
 
 def _is_cut_short(container: InputContainer, path: Path, end_s: float) -> bool:

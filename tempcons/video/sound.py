@@ -2,9 +2,11 @@
 
 import io
 import logging
-from collections.abc import Iterator, Mapping
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from fractions import Fraction
+from functools import cache
 from itertools import islice
 from pathlib import Path
 from typing import Literal
@@ -15,6 +17,7 @@ from av.container import InputContainer, OutputContainer
 
 from tempcons.video.companions import Part, copy_track_metadata
 from tempcons.video.read import open_video
+from tempcons.video.scan import MAX_BACKWARD_JUMP_S
 
 log = logging.getLogger(__name__)
 
@@ -75,12 +78,14 @@ def sound_packets(
     originals = {track.index: track for track in source.streams.audio if track.index in tracks}
     if not originals:
         return
-    output = {index: _add_audio_track(container, track, tracks[index]) for index, track in originals.items()}
+    if part.joins_s:  # each recording may have another rate or layout
+        tracks = dict.fromkeys(tracks, "encode")
+    output = {index: _add_audio_track(container, track, tracks[index], part) for index, track in originals.items()}
     last_times: dict[int, int] = {}
+    decoders = {index: _uniform_decoder(track) for index, track in originals.items()}
     origin_s = (source.start_time or 0) / av.time_base + part.start_s
-    for packet in source.demux(*originals.values()):
-        if packet.pts is None or packet.size == 0:
-            continue
+    for packet in _in_one_time(source.demux(*originals.values()), part.joins_s):
+        assert packet.pts is not None
         time_s = float(packet.pts * packet.time_base) - origin_s
         # At the start of a file, earlier packets are the encoder's delay.
         if time_s >= part.end_s - part.start_s or time_s < 0 < part.start_s:
@@ -95,36 +100,71 @@ def sound_packets(
                 packet.stream = output[index]
                 yield packet
             continue
-        yield from _reencode(output[index], originals[index], packet, last_times)
+        yield from _reencode(output[index], decoders[index](packet), index, last_times)
     for index, track in output.items():
         if tracks[index] == "encode":
-            yield from _reencode(track, originals[index], None, last_times)
+            yield from _reencode(track, decoders[index](None), index, last_times)
             yield from track.encode()
 
 
+def _in_one_time(packets: Iterator[av.Packet], joins_s: Sequence[float]) -> Iterator[av.Packet]:
+    """Yield the packets that have data and a time. Those of a later recording are shifted as its frames are."""
+    shifts_s = [0.0, *joins_s]
+    last_s: dict[int, float] = {}
+    recordings = Counter[int]()  # by track, the one that it has reached
+    for packet in packets:
+        if packet.pts is None or packet.size == 0:
+            continue
+        index = packet.stream.index
+        time_s = float(packet.pts * packet.time_base)
+        if last_s.get(index, time_s) - time_s > MAX_BACKWARD_JUMP_S and recordings[index] < len(joins_s):
+            recordings[index] += 1
+        last_s[index] = time_s
+        shift = round(shifts_s[recordings[index]] / packet.time_base)
+        packet.pts += shift
+        if packet.dts is not None:
+            packet.dts += shift
+        yield packet
+
+
+def _uniform_decoder(track: AudioStream) -> Callable[[av.Packet | None], Iterator[av.AudioFrame]]:
+    """Return a function that decodes a packet, or for None flushes. All frames get the rate and layout of the first."""
+    formats: list[tuple[str, str, int]] = []
+    resampler_for = cache(lambda _: av.AudioResampler(*formats[0]))
+
+    def decode(packet: av.Packet | None) -> Iterator[av.AudioFrame]:
+        frames: list[av.AudioFrame] = []
+        with suppress(av.FFmpegError):  # skip a damaged packet, as players do
+            frames = track.decode(packet)
+        for frame in frames:
+            own = frame.format.name, frame.layout.name, frame.sample_rate
+            if not formats:
+                formats.append(own)
+            yield from [frame] if own == formats[0] else resampler_for(own).resample(frame)
+
+    return decode
+
+
 def _reencode(
-    track: AudioStream, original: AudioStream, packet: av.Packet | None, last_times: dict[int, int]
+    track: AudioStream, frames: Iterator[av.AudioFrame], index: int, last_times: dict[int, int]
 ) -> Iterator[av.Packet]:
-    """Re-encode the audio of a packet, or flush the decoder if it is None.
+    """Encode the frames of the source's track ``index``.
 
     Times are in samples, and never earlier than the end of the previous audio, which ``last_times`` holds. In an AVI,
     with its coarse time base, and in recorded calls, several packets can have the same time.
     """
-    frames: list[av.AudioFrame] = []
-    with suppress(av.FFmpegError):  # skip a damaged packet, as players do
-        frames = original.decode(packet)
     for frame in frames:
         if frame.pts is not None and frame.time_base is not None:
             start = round(frame.pts * frame.time_base * frame.sample_rate)
-            frame.pts = max(start, last_times.get(original.index, start))
+            frame.pts = max(start, last_times.get(index, start))
             if frame.pts - start > MAX_DELAY_S * frame.sample_rate:
                 continue
             frame.time_base = Fraction(1, frame.sample_rate)
-            last_times[original.index] = frame.pts + frame.samples
+            last_times[index] = frame.pts + frame.samples
         yield from track.encode(frame)
 
 
-def _add_audio_track(container: OutputContainer, track: AudioStream, transfer: Transfer) -> AudioStream:
+def _add_audio_track(container: OutputContainer, track: AudioStream, transfer: Transfer, part: Part) -> AudioStream:
     """Add an output track for an audio track, with the same language and name."""
     if transfer == "copy":
         output = container.add_stream_from_template(track)
@@ -136,6 +176,6 @@ def _add_audio_track(container: OutputContainer, track: AudioStream, transfer: T
         output = container.add_stream("libopus" if is_webm else "aac", rate=rate)
         output.codec_context.layout = LAYOUTS.get(track.channels, "stereo")
         output.codec_context.bit_rate = BIT_RATE_PER_CHANNEL * output.codec_context.channels
-    copy_track_metadata(track, output)
+    copy_track_metadata(track, output, part)
     output.disposition = track.disposition
     return output

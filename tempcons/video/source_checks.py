@@ -7,6 +7,7 @@ from pathlib import Path
 from tempcons.errors import InputError
 from tempcons.video.animation import is_animation
 from tempcons.video.display import VideoInfo
+from tempcons.video.display_boxes import stereo_box
 from tempcons.video.image_file import image_size
 from tempcons.video.images import check_format, image_paths, is_photo
 from tempcons.video.limits import check_frame_size
@@ -33,20 +34,19 @@ def check_limits(path: str) -> None:
 
 
 def warn_about_conversions(video: VideoInfo) -> None:
-    """Warn if a video's result will be displayed differently: as SDR, or as a flat picture."""
+    """Warn if a video's result will be displayed as a flat picture, because its file can't have the source's flag."""
     name = video.path.name
-    if not video.colour.is_standard:
-        kind = "HDR" if video.colour.is_hdr else "wide-gamut"
-        log.warning("clip: %s is %s; it is edited and written as SDR (BT.709)", name, kind)
-    if video.stereo_mode is not None:
+    if video.stereo_mode is not None and (video.has_alpha or not stereo_box(video.stereo_mode)):
         log.warning(
-            "clip: %s is 3D video, and align.face=all edits both views. The result has no 3D flag; to set it: "
+            "clip: the result of %s may lack its 3D flag; to set it: "
             "ffmpeg -i RESULT -c copy -metadata:s:v stereo_mode=%s new.mkv",
             name,
             video.stereo_mode,
         )
-    if video.is_spherical:
-        log.warning("clip: %s is 360-degree video; the result lacks that flag, so players show it flat", name)
+    if video.is_spherical and (video.has_alpha or not video.spherical_box):
+        log.warning("clip: the result of %s may lack its 360-degree flag, so that players show it flat", name)
+    if video.stereo_mode is not None:
+        log.info("clip: %s is 3D video, and align.face=all edits both views", name)
 
 
 def refuse_arrays(name: str) -> None:

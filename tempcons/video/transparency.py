@@ -39,30 +39,33 @@ def is_transparent(picture: np.ndarray) -> bool:
 
 
 def changed_box(before: np.ndarray, after: np.ndarray, margin: int = 0) -> tuple[slice, slice]:
-    """Return the bounding box of the difference of two (H, W, 3) uint8 frames; the first pixel if they are equal."""
-    left, top, width, height = cv2.boundingRect(cv2.absdiff(before, after).reshape(len(before), -1))
-    first = left // 3
-    last = (left + max(width, 1) - 1) // 3
+    """Return the bounding box of the difference of two (H, W, 3) frames; the first pixel if they are equal."""
+    difference = cv2.absdiff(before, after).reshape(len(before), -1)
+    left, top, width, height = cv2.boundingRect(difference.view(np.uint8))
+    pixel_bytes = 3 * before.itemsize
+    first = left // pixel_bytes
+    last = (left + max(width, 1) - 1) // pixel_bytes
     return slice(max(top - margin, 0), top + max(height, 1) + margin), slice(max(first - margin, 0), last + 1 + margin)
 
 
 def change_layers(before: Iterable[np.ndarray], after: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
-    """Yield (H, W, 4) uint8 layers that, composited over the frames ``before`` (H, W, 3), give the frames ``after``.
+    """Yield (H, W, 4) layers that, composited over the frames ``before`` (H, W, 3), give the frames ``after``.
 
-    A layer fades out around the changed region, and is transparent black elsewhere.
+    All are uint8, or all uint16. A layer fades out around the changed region, and is transparent black elsewhere.
     """
     for old_frame, new_frame in zip(before, after, strict=True):
         box = changed_box(old_frame, new_frame, margin=2 * FEATHER_PX)
         old, new = old_frame[box], new_frame[box]
         change = new.astype(np.float32) - old
-        strength = np.abs(change).max(2) / OPAQUE_CHANGE
+        white = np.iinfo(old.dtype).max
+        strength = np.abs(change).max(2) / (OPAQUE_CHANGE * white / 255)
         # Close the holes where the change happens to be small.
         dilated = cv2.dilate(strength.clip(0, 1), np.ones((FEATHER_PX, FEATHER_PX), np.uint8))
         feathered = cv2.GaussianBlur(dilated, (FEATHER_PX, FEATHER_PX), 0)
-        headroom = np.where(change > 0, 255 - old.astype(np.float32), old)  # up to white or down to black
+        headroom = np.where(change > 0, white - old.astype(np.float32), old)  # up to white or down to black
         min_alpha = (np.abs(change) / np.maximum(headroom, 1)).max(2)
-        alpha = np.ceil(255 * np.maximum.reduce([strength, feathered, min_alpha]).clip(0, 1))
-        colours = old + change * 255 / np.maximum(alpha, 1)[..., None]
-        layer = np.zeros((*old_frame.shape[:2], 4), np.uint8)
-        layer[box] = np.dstack([np.rint(colours.clip(0, 255)) * (alpha > 0)[..., None], alpha])
+        alpha = np.ceil(white * np.maximum.reduce([strength, feathered, min_alpha]).clip(0, 1))
+        colours = old + change * white / np.maximum(alpha, 1)[..., None]
+        layer = np.zeros((*old_frame.shape[:2], 4), old.dtype)
+        layer[box] = np.dstack([np.rint(colours.clip(0, white)) * (alpha > 0)[..., None], alpha])
         yield layer

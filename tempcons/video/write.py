@@ -14,6 +14,7 @@ from tempcons.base.frames import Frames
 from tempcons.errors import InputError
 from tempcons.video.colour import HD
 from tempcons.video.companions import Part, clipped_chapters, container_metadata, copy_track_metadata, subtitle_packets
+from tempcons.video.display_boxes import copy_with_boxes, stereo_box
 from tempcons.video.encode import Pixels, VideoSettings, add_video, video_packets
 from tempcons.video.read import open_video, probe
 from tempcons.video.sound import playable_tracks, sound_packets
@@ -21,7 +22,9 @@ from tempcons.video.timecode import advance_timecode
 from tempcons.video.tracks import video_track
 
 
-def settings_like(source: Path, fps: float, timestamps_s: np.ndarray, keep_location: bool = False) -> VideoSettings:
+def settings_like(
+    source: Path, fps: float, timestamps_s: np.ndarray, keep_location: bool = False, keep_colour: bool = False
+) -> VideoSettings:
     """Return the settings that give an edited video the colour tags, times, audio and metadata of its source.
 
     Args:
@@ -29,11 +32,14 @@ def settings_like(source: Path, fps: float, timestamps_s: np.ndarray, keep_locat
         fps: the frame rate of the selected frames.
         timestamps_s: the times of the selected frames, in seconds from the start of the source.
         keep_location: copy the GPS position too.
+        keep_colour: the frames will have the source's HDR or wide gamut. The readers convert these to BT.709.
     """
     if source.is_dir():
         return VideoSettings(fps)
     video = probe(source, last=0)
-    colour = video.colour if video.colour.is_standard else HD  # the readers convert all others to BT.709
+    has_own_colour = keep_colour or video.colour.is_standard
+    colour = video.colour if has_own_colour else HD
+    boxes = (video.mastering_boxes if has_own_colour else b"") + stereo_box(video.stereo_mode) + video.spherical_box
     variable_times = None if video.constant_rate else timestamps_s
     if video.is_animation:
         return VideoSettings(fps, variable_times, colour=colour)
@@ -43,7 +49,7 @@ def settings_like(source: Path, fps: float, timestamps_s: np.ndarray, keep_locat
     last = float(video.timestamps_s[-1])
     # Keep audio that starts before the first frame.
     begin = 0.0 if start <= first and video.has_audio else start
-    part = Part(source, begin, math.inf if end >= last else end + 1 / fps, keep_location)
+    part = Part(source, begin, math.inf if end >= last else end + 1 / fps, keep_location, video.joins_s)
     return VideoSettings(
         fps,
         variable_times,
@@ -52,6 +58,7 @@ def settings_like(source: Path, fps: float, timestamps_s: np.ndarray, keep_locat
         source=part,
         timecode=video.timecode and advance_timecode(video.timecode, start - first, video.fps, fps),
         deep_as_hevc=video.codec == "hevc",
+        boxes=boxes,
     )
 
 
@@ -71,6 +78,9 @@ def write_video(path: Path, frames: Frames | Iterable[Pixels], settings: VideoSe
         raise ValueError(f"{path.name}: no frames to write")
     with atomic_file(path) as partial:
         _encode(partial, chain([first], stream), first, settings)
+        if settings.boxes and path.suffix in (".mp4", ".mov"):
+            with atomic_file(partial) as copy:
+                copy_with_boxes(partial, copy, settings.boxes)
     return path
 
 
@@ -112,7 +122,7 @@ def _encode(path: Path, frames: Iterable[Pixels], first: Pixels, settings: Video
             file_format = path.suffix[1:] if path.suffix in (".mov", ".webm") else "mp4"
             packets.append(sound_packets(container, source, playable_tracks(part.source, file_format), part))
             packets.append(subtitle_packets(container, subtitle_source, part))
-            copy_track_metadata(video_track(source), stream)
+            copy_track_metadata(video_track(source), stream, part)
             container.set_chapters(clipped_chapters(source, part))
             tags = container_metadata(source, part)
         comment = settings.comment

@@ -10,6 +10,7 @@ from unittest.mock import Mock
 import pytest
 import pytorch_lightning as pl
 import torch
+from pytorch_lightning.utilities.exceptions import SIGTERMException
 from small_family import phases_of, small_context
 from tiny import CPU, FRAMES, same_state, state_copy, tiny_codes, tiny_edited, tiny_generator, tiny_recipe
 from torch import Tensor
@@ -301,3 +302,14 @@ def test_the_progress_line_counts_towards_the_last_step(tmp_path, monkeypatch, c
     caplog.set_level(logging.INFO)
     fit(Line(), torch.utils.data.DataLoader(range(5)), tmp_path, CPU, "line", steps=12)
     assert [message for message in caplog.messages if ": step " in message][-1] == "line: step 12 of 12"
+
+
+@pytest.mark.parametrize(
+    ("stop", "raised"),
+    [(SystemExit(144), SystemExit), (KeyboardInterrupt(), KeyboardInterrupt), (SIGTERMException(), KeyboardInterrupt)],
+)
+def test_only_a_stop_by_the_user_is_an_interrupt(tmp_path, monkeypatch, stop, raised):
+    monkeypatch.setattr(CurveRecord, "on_train_start", Mock(side_effect=stop))
+    with pytest.raises(raised) as ended:
+        run_phase("phase1", tmp_path)
+    assert raised is not SystemExit or ended.value.code == 144

@@ -15,8 +15,9 @@ from tiny_assets import random_weights
 from tiny_family import face_clip, face_frames
 
 import tempcons
-from tempcons.base.runtime.run_files import STATE
+from tempcons.base.runtime.own_files import STATE
 from tempcons.errors import ConfigError, InputError
+from tempcons.networks.weights.run_result import ResultFile
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_plots")]
 
@@ -63,10 +64,16 @@ def names(folder: Path) -> set[str]:
     return contents(folder).keys() - {"record.json"}
 
 
-@pytest.mark.parametrize("has_listing", [True, False], ids=["this release", "an earlier release"])
-def test_a_draft_names_and_leaves_only_its_own_files(folder, has_listing):
-    if not has_listing:
-        shutil.rmtree(folder / STATE)
+def test_a_stored_run_is_moved_aside_and_still_opens(folder):
+    shutil.rmtree(folder / STATE)
+    stored = set(contents(folder).values())
+    tempcons.edit("talk.mp4", *settings("draft=true"), folder=folder)
+    assert stored <= set(contents(folder).values())
+    assert len(tempcons.load(folder / "earlier").codes)
+    assert not (folder / "report.html").exists()
+
+
+def test_a_draft_names_and_leaves_only_its_own_files(folder):
     result = tempcons.edit("talk.mp4", *settings("draft=true"), folder=folder)
     assert (result.video, result.report) == (folder / "full.mp4", None)
     assert names(folder) == DRAFT | SETTINGS | NOTES
@@ -136,12 +143,30 @@ def test_hydras_folder_gets_the_new_settings_and_log(folder, home, capsys):
 def test_a_run_on_codes_replaces_the_run_but_never_its_own_input(folder, home, capsys):
     before = contents(folder)
     command = ["trainer=cpu", "phase=direct", "logger.wandb=disabled", f"hydra.run.dir={folder}"]
+    [error] = train(["codes=first", *command], capsys, home).errors
+    assert "only with the tuned generator of their run; add family.generator=first/result.safetensors" in error
+    command += ["family.generator=first/result.safetensors"]
     [error] = train([f"codes={folder}", *command], capsys, home).errors
-    assert "result.safetensors, which is one of its inputs" in error
+    assert "result.safetensors, which is one of the run's inputs" in error
     assert contents(folder) == before
     assert train(["codes=first", *command], capsys, home).code == 0
     assert NOTES | SETTINGS | {"result.safetensors"} <= names(folder)
     assert not names(folder) & {"full.mp4", "phase2.mp4", "csv/metrics.csv", "curves.csv"}
+
+
+@pytest.mark.parametrize("frame_ids", [[0, 1, 7], [0, 5, 10]])
+def test_a_run_on_codes_of_distant_frames_is_refused(folder, home, capsys, monkeypatch, frame_ids):
+    read = ResultFile.read
+
+    def with_ids(*arguments, **options):
+        result = read(*arguments, **options)
+        result.header["frame_ids"] = frame_ids
+        return result
+
+    monkeypatch.setattr(ResultFile, "read", with_ids)
+    command = [f"codes={folder}", f"family.generator={folder}/result.safetensors", "trainer=cpu"]
+    [error] = train(command, capsys, home).errors
+    assert "aren't neighbours; repeat that run with phase=both" in error
 
 
 def test_steady_keeps_its_input_and_says_what_it_reuses(folder, capsys):
@@ -176,7 +201,9 @@ def test_a_job_that_runs_again_keeps_what_its_sweep_manages(home, tmp_path, caps
     shutil.rmtree(job / STATE)  # as an earlier release has left it
     write(job, {"phase2.mp4": "earlier", "status.json": json.dumps({"state": "failed"})})
     assert train(sweep, capsys, home).code == 0
-    assert names(job) == before >= {"status.json", "wandb_run.json", *SETTINGS}
+    aside = {name for name in names(job) if name.startswith("earlier/")}
+    assert names(job) - aside == before >= {"status.json", "wandb_run.json", *SETTINGS}
+    assert contents(job)["earlier/phase2.mp4"] == b"earlier"
     assert b"earlier" not in contents(job)["csv/metrics.csv"]
 
 

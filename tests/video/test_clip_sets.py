@@ -6,6 +6,7 @@ import av
 import numpy as np
 import pytest
 from PIL import Image
+from videos import encode, moving_square
 
 from tempcons.errors import InputError
 from tempcons.video.clip_sets import clips_in_set, matching_clips
@@ -86,18 +87,24 @@ def write_edited_video(name: str) -> None:
 
 # Each layout has its files, its clips, and what a warning names.
 LAYOUTS = {
-    "mixed": ([*frames("a"), *frames("b"), "c.mp4"], ["a", "b", "c.mp4"], []),
+    "mixed": ([*frames("a"), *frames("b"), "c.mp4"], ["c.mp4"], ["a", "b"]),
     "playlist": (
         ["talk 1.mp4", "talk 1.jpg", "talk 2.mp4", "talk 2.jpg", "list [PL7].jpg"],
         ["talk 1.mp4", "talk 2.mp4"],
         ["list [PL7].jpg", "talk 1.jpg", "talk 2.jpg"],
     ),
     "teaser": ([*frames("a"), *frames("b"), "teaser.png"], ["a", "b"], ["teaser.png"]),
-    "preview": ([*frames("a"), *frames("b"), "preview.gif"], ["a", "b", "preview.gif"], []),
+    "preview": ([*frames("a"), *frames("b"), "preview.gif"], ["preview.gif"], ["a", "b"]),
     "nested": (["a/video1/00001.mp4", "b/video1/00001.mp4"], ["a/video1/00001.mp4", "b/video1/00001.mp4"], []),
     "mac": (["set/1, take=2.MOV", "__MACOSX/set/._1, take=2.MOV", ".DS_Store"], ["set/1, take=2.MOV"], []),
     "figures": (["logo.png", "method.png", "videos/a.mp4"], ["videos/a.mp4"], ["logo.png", "method.png"]),
-    "assets": (["a.mp4", "assets/logo.png"], ["a.mp4"], ["assets/logo.png"]),
+    "assets": (["a.mp4", "assets/logo.png"], ["a.mp4"], ["assets"]),
+    "takes": (
+        ["1.mp4", "2.mp4", *frames("masks"), "old/take_v1.mov", "other/edit.mp4", "x.ts"],
+        ["1.mp4", "2.mp4"],
+        ["masks", "old", "other"],
+    ),
+    "people": (["a/1.mp4", *frames("a/masks"), "b/1.mp4", "code/x.ts"], ["a/1.mp4", "b/1.mp4"], ["a/masks"]),
     "masks": ([*frames("a"), *frames("a/masks"), *frames("b")], ["a", "b"], ["a/masks"]),
     "letters": (["a/x.png", "a/y.png", "b/x.png", "b/y.png"], ["a", "b"], []),
 }
@@ -135,6 +142,29 @@ def test_a_playlist_is_not_read_as_frames():
 def test_a_link_that_leads_back_up_adds_nothing():
     Path("actors/a/all").symlink_to("..")
     assert clips_in_set("actors") == ["actors/a/1.mp4", "actors/b/1.mp4"]
+    Path("actors/b/all").symlink_to("..")
+    assert clips_in_set("actors/**/*.mp4") == ["actors/a/1.mp4", "actors/b/1.mp4"]
+
+
+def test_a_pattern_with_two_stars_takes_the_subfolders_too(caplog):
+    write("set/a.mp4", "set/old/b.mp4", *frames("set/c"))
+    assert clips_in_set("set/**") == ["set/a.mp4", "set/c", "set/old/b.mp4"]
+    assert not caplog.messages
+
+
+def test_a_ts_file_counts_if_it_is_a_video():
+    write("set/a.mp4")
+    Path("set/code.ts").write_text("Global.answer = 42;\n" * 100, encoding="utf-8")
+    encode(Path("set/take.ts"), moving_square(3))
+    assert clips_in_set("set") == ["set/a.mp4", "set/take.ts"]
+
+
+@pytest.mark.parametrize("name", ["d", "d/**/*.mp4"])
+def test_folders_that_are_nested_too_deep_are_refused(name):
+    for depth in range(1, 600):
+        Path(*"d" * depth).mkdir()
+    with pytest.raises(InputError, match="d has folders that are nested more than 50 deep"):
+        clips_in_set(name)
 
 
 def test_a_search_through_too_many_folders_is_refused(monkeypatch):
@@ -167,7 +197,8 @@ def data(monkeypatch):
 @pytest.mark.parametrize("name", [".", "*", "**/*.mp4", "**", "./**/*", "{here}", "{here}/**/*.mp4"])
 def test_a_set_leaves_out_our_own_results(name, caplog):
     clips = clips_in_set(name.format(here=Path.cwd()))
-    assert [Path(clip).absolute() for clip in clips] == [Path("a.mp4").absolute(), Path("b/input.mp4").absolute()]
+    expected = ["a.mp4", "b/input.mp4"] if "*" in name else ["a.mp4"]
+    assert [Path(clip).absolute() for clip in clips] == [Path(clip).absolute() for clip in expected]
     assert "left out tempcons' own results" in caplog.text
 
 

@@ -94,11 +94,12 @@ def test_slow_drift_from_the_nominal_rate_is_not_a_constant_rate(tmp_path) -> No
     assert not with_drift.constant_rate or np.abs(nominal_times - with_drift.timestamps_s).max() < 0.01
 
 
-def test_joined_recordings_get_a_constant_rate(tmp_path, caplog) -> None:
+def test_joined_recordings_follow_each_other(tmp_path) -> None:
     part = encode(tmp_path / "part.ts", FRAMES, sound_s=0.8)
     (tmp_path / "joined.ts").write_bytes(2 * part.read_bytes())
-    np.testing.assert_allclose(probe(tmp_path / "joined.ts").timestamps_s, np.arange(40) / 25)
-    assert "is joined from recordings" in caplog.text
+    np.testing.assert_allclose(
+        probe(tmp_path / "joined.ts").timestamps_s, probe(part).timestamps_s[0] + np.arange(40) / 25
+    )
     assert difference(read_all(tmp_path / "joined.ts")[20:], FRAMES) < 3
 
 

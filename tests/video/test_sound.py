@@ -178,3 +178,25 @@ def test_gap_in_the_audio_survives_reencoding(tmp_path) -> None:
         [t for t, _ in sound_packets(write_video(tmp_path / "out.mp4", np.repeat(FRAMES, 4, 0), settings))]
     )
     assert times[-1] == pytest.approx(3.0, abs=0.1)
+
+
+@pytest.mark.parametrize(
+    ("codec", "rates"), [("aac", (48000, 48000, 48000)), ("ac3", (48000, 48000)), ("aac", (48000, 32000))]
+)
+@pytest.mark.parametrize("interlaced", [False, True])
+def test_joined_recordings_keep_all_their_sound_in_step(tmp_path, codec, rates, interlaced) -> None:
+    options = {"sound_s": 1.0, "sound_codec": codec, "interlaced": interlaced}
+    parts = [
+        encode(tmp_path / f"{n}.ts", moving_square(30), sound_rate=rate, **options) for n, rate in enumerate(rates)
+    ]
+    source = tmp_path / "joined.ts"
+    source.write_bytes(b"".join(part.read_bytes() for part in parts))
+    video = probe(source)
+    assert len(video) == 30 * len(parts)
+    result = write_video(tmp_path / "out.mp4", moving_square(len(video)), settings_like(source, 25, video.timestamps_s))
+    with av.open(result) as container:
+        sound = [(frame.time, frame.to_ndarray().std()) for frame in container.decode(audio=0)]
+    loud = np.array([time for time, level in sound if level > 0.02]) - probe(result).timestamps_s[0]
+    for start in 1.2 * np.arange(len(parts)):  # each recording has 1 s of sound in 1.2 s of video
+        own = loud[(loud > start - 0.1) & (loud < start + 1.1)]
+        assert (own.min(), own.max()) == pytest.approx((start, start + 1), abs=0.07)

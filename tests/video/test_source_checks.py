@@ -15,7 +15,7 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize("mode", ["left_right", "bottom_top", "mono"])
-def test_the_loss_of_a_3d_flag_is_logged(tmp_path, caplog, mode):
+def test_the_loss_of_a_3d_flag_that_no_mp4_has_is_logged(tmp_path, caplog, mode):
     with av.open(encode(tmp_path / "flat.mp4", moving_square(3))) as flat, av.open(tmp_path / "3d.mkv", "w") as stereo:
         track = stereo.add_stream_from_template(flat.streams.video[0])
         track.metadata["stereo_mode"] = mode
@@ -23,7 +23,7 @@ def test_the_loss_of_a_3d_flag_is_logged(tmp_path, caplog, mode):
             packet.stream = track
             stereo.mux(packet)
     open_clip(ClipConfig(str(tmp_path / "3d.mkv")))
-    assert (f"stereo_mode={mode}" in caplog.text) == ("3D" in caplog.text) == (mode != "mono")
+    assert (f"stereo_mode={mode}" in caplog.text) == ("3D flag" in caplog.text) == (mode == "bottom_top")
 
 
 @pytest.mark.parametrize("command", ["compare", "steady"])

@@ -30,11 +30,18 @@ def point_latest(folder: Path, root: Path) -> None:
         log.warning("%s doesn't lead to this run (%s); use %s in its place", latest, error.strerror, folder)
 
 
+def is_link(path: Path) -> bool:
+    """Return whether a path is a symbolic link or a junction. ``Path.is_symlink`` doesn't know junctions."""
+    try:
+        path.readlink()
+    except (OSError, ValueError):
+        return False
+    return True
+
+
 def leads_to_run(link: Path) -> bool:
     """Return whether a path is a link made by :func:`point_latest`; the run may have been deleted since."""
-    try:
-        link.readlink()  # unlike ``is_symlink``, this knows junctions
-    except (OSError, ValueError):
+    if not is_link(link):
         return False
     target = Path(os.path.realpath(link))
     is_deleted = not target.exists() and target.is_relative_to(os.path.realpath(link.parent))

@@ -43,7 +43,12 @@ def write_atomically(path: Path, content: bytes) -> None:
 
 def write_json(path: Path, value: object) -> None:
     """Write a JSON file atomically."""
-    write_atomically(path, f"{json.dumps(value, indent=2, default=str)}\n".encode())
+    write_atomically(path, json_bytes(value))
+
+
+def json_bytes(value: object) -> bytes:
+    """Return the contents of a JSON file."""
+    return f"{json.dumps(value, indent=2, default=str)}\n".encode()
 
 
 def new_folder(root: str, name: str) -> Path:

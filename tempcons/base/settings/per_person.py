@@ -5,7 +5,7 @@ from typing import Any
 
 from tempcons.errors import ConfigError
 
-SHARED = ("strength", "from", "to", "fade")  # settings of ``edit`` that apply to all people
+SHARED = ("strength", "force", "from", "to", "fade")  # settings of ``edit`` that apply to all people
 PERSON = re.compile(r"(?P<edits>[^@]+)(@(?P<x>\d+)x(?P<y>\d+))?")
 
 

@@ -10,6 +10,7 @@ from typing import Any
 import yaml
 from omegaconf import DictConfig, OmegaConf
 
+from tempcons.base.runtime.run_files import SETTINGS
 from tempcons.base.settings.files import parse_settings
 from tempcons.errors import InputError
 
@@ -39,12 +40,18 @@ class SavedRun:
         return [f"{item['schema']}://{item['path']}" for item in sources if item["provider"].startswith(providers)]
 
 
-def save_run(folder: Path, config: DictConfig, overrides: Sequence[str]) -> None:
-    """Save the settings of a run that Hydra didn't start."""
+def settings_files(config: DictConfig, overrides: Sequence[str], hydra: Any = None) -> dict[str, str]:
+    """Return the texts of the files in a run's ``config/``, by name. ``hydra`` is None unless Hydra started the run."""
+    section = {"runtime": {"cwd": os.getcwd()}} if hydra is None else OmegaConf.to_container(hydra)
+    texts = OmegaConf.to_yaml(config), OmegaConf.to_yaml({"hydra": section}), OmegaConf.to_yaml(list(overrides))
+    return dict(zip(SETTINGS, texts, strict=True))
+
+
+def save_run(folder: Path, config: DictConfig, overrides: Sequence[str], hydra: Any = None) -> None:
+    """Write the :func:`settings_files` of a run into its private folder."""
     (folder / "config").mkdir(parents=True, exist_ok=True)
-    OmegaConf.save(config, folder / "config" / "config.yaml")
-    (folder / "config" / "overrides.yaml").write_text(yaml.safe_dump(list(overrides)), encoding="utf-8")
-    OmegaConf.save({"hydra": {"runtime": {"cwd": os.getcwd()}}}, folder / "config" / "hydra.yaml")
+    for name, text in settings_files(config, overrides, hydra).items():
+        (folder / name).write_text(text, encoding="utf-8")
 
 
 def find_saved_config(folder: Path) -> Path | None:
@@ -77,8 +84,7 @@ def load_saved_run(folder: Path) -> SavedRun:
 def read_when_written(path: Path) -> bytes:
     """Read a file that Hydra saves, and wait if another command is just saving it again.
 
-    Each command on a sweep's folder does so, even for jobs that are running or finished. Hydra empties the file before
-    it formats the settings, and before any of our code could lock it.
+    Each command on a sweep's folder does so. Hydra empties the file before it writes the settings, and takes no lock.
     """
     while not (content := path.read_bytes()) and abs(time.time() - path.stat().st_mtime) < WRITING_SECONDS:
         time.sleep(0.05)

@@ -18,6 +18,7 @@ from pytorch_lightning.loggers import Logger
 from pytorch_lightning.loggers.logger import DummyLogger
 from pytorch_lightning.plugins.environments import LightningEnvironment
 from pytorch_lightning.strategies import Strategy
+from pytorch_lightning.utilities.exceptions import SIGTERMException
 
 from tempcons.base.cache import CHECKPOINT
 from tempcons.base.runtime.process_state import use_driver_check
@@ -95,7 +96,7 @@ def fit(
         for network in module.modules():
             if isinstance(network, ImageGenerator):
                 network.checkpointing = trainer.checkpointing
-        with relay_messages(runner.strategy), _raise_on_interrupt(runner):
+        with relay_messages(runner.strategy), _raise_on_interrupt():
             runner.fit(module, data, ckpt_path=str(checkpoint) if checkpoint.exists() else None, weights_only=True)
     module.to("cpu")
     if trainer.restore_best:
@@ -161,13 +162,16 @@ def _strategy(config: TrainerConfig) -> Strategy | str:
 
 
 @contextmanager
-def _raise_on_interrupt(trainer: pl.Trainer) -> Iterator[None]:
-    """Raise KeyboardInterrupt on Ctrl-C. Lightning turns it into SystemExit and ignores the next Ctrl-C."""
+def _raise_on_interrupt() -> Iterator[None]:
+    """Raise KeyboardInterrupt on Ctrl-C and SIGTERM. Lightning turns both into SystemExit, and ignores the next Ctrl-C.
+
+    Any other exit keeps its code, by which a launcher may requeue the job.
+    """
     previous_handler = signal.getsignal(signal.SIGINT)
     try:
         yield
     except SystemExit as stop:
-        if trainer.interrupted:
+        if isinstance(stop, SIGTERMException) or isinstance(stop.__context__, KeyboardInterrupt):
             raise KeyboardInterrupt from stop
         raise
     finally:

@@ -8,7 +8,7 @@ import json
 import secrets
 from pathlib import Path
 
-from tempcons.base.runtime.new_files import write_json
+from tempcons.base.runtime.own_files import write_bookkeeping
 
 # This file in a job's folder holds the W&B run's id, and the version of the code that logs to it.
 JOB_FILE = "wandb_run.json"
@@ -19,7 +19,7 @@ SUPERSEDED = "superseded"
 def begin_attempt(folder: Path, code: str) -> None:
     """Give the job in ``folder`` a new run id, unless the same version of the code has started it before."""
     if _read(folder).get("code") != code:
-        write_json(folder / JOB_FILE, {"code": code, "id": secrets.token_hex(8)})
+        write_bookkeeping(folder, JOB_FILE, {"code": code, "id": secrets.token_hex(8)})
 
 
 def job_run_id(folder: Path) -> str | None:
@@ -29,7 +29,7 @@ def job_run_id(folder: Path) -> str | None:
 
 def renew_run_id(folder: Path) -> None:
     """Give a job another run, if its own can't be continued."""
-    write_json(folder / JOB_FILE, _read(folder) | {"id": secrets.token_hex(8)})
+    write_bookkeeping(folder, JOB_FILE, _read(folder) | {"id": secrets.token_hex(8)})
 
 
 def is_uploaded(folder: Path) -> bool:

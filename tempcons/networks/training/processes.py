@@ -14,6 +14,7 @@ from threading import Thread
 from typing import Any, Literal
 
 import torch
+from pytorch_lightning import Trainer
 from pytorch_lightning.strategies import DDPStrategy, Strategy
 from pytorch_lightning.strategies.launchers import _MultiProcessingLauncher
 from torch import Tensor, nn
@@ -90,6 +91,16 @@ class _Launcher(_MultiProcessingLauncher):
         note_files()  # the new processes import the files as they are now, and not as this process has loaded them
         with _tensors_by_value(), _starting_together():
             return super().launch(*args, **kwargs)
+
+    def get_extra_results(self, trainer: Trainer) -> dict[str, Any]:
+        """Return no metrics. The parent reads them only after the processes have ended, so they could fill the pipe.
+
+        It has them already, from the events.
+        """
+        return {}
+
+    def update_main_process_results(self, trainer: Trainer, extra: dict[str, Any]) -> None:
+        """See :meth:`get_extra_results`."""
 
     def _wrapping_function(self, *args: Any, **kwargs: Any) -> None:
         try:

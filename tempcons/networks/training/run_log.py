@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import ExitStack
@@ -13,7 +14,8 @@ from pytorch_lightning.loggers import Logger
 from pytorch_lightning.utilities import rank_zero_only
 
 from tempcons.base.runtime.events import CurvePoint, EpochPoint, Event, emit, subscribe
-from tempcons.base.runtime.folder_claim import claim_subfolder
+from tempcons.base.runtime.folder_claim import reserve_in
+from tempcons.base.runtime.run_files import LOGGER_FILES
 from tempcons.base.settings.components import Component
 from tempcons.networks.training.callbacks import VALIDATION_KEYS, load_epochs
 from tempcons.networks.training.logger_settings import CURVES_FILE
@@ -28,7 +30,7 @@ class RunLog:
 
     Args:
         loggers: Lightning loggers. Those that take ``save_dir`` or ``settings`` get the following two by default.
-        folder: the folder of the run's outputs.
+        folder: the folder that the run writes to.
         settings: the run's settings as plain values.
     """
 
@@ -45,8 +47,9 @@ class RunLog:
                 logger: Logger = component.build(Logger, save_dir=str(folder), settings=settings)
                 self._loggers.append(logger)
                 stack.push(partial(_finalize, logger))
-                if logger.log_dir:
-                    claim_subfolder(folder, Path(logger.log_dir))
+                if logger.log_dir and Path(logger.log_dir).is_relative_to(folder):
+                    subfolder = glob.escape(Path(logger.log_dir).relative_to(folder).as_posix())
+                    reserve_in(folder, *(f"{subfolder}/{name}" for name in LOGGER_FILES))
                 logger.log_hyperparams(settings)
             stack.enter_context(subscribe(self._on_event))
             self._resources = stack.pop_all()

@@ -12,6 +12,7 @@ from typing import Any
 
 from pytorch_lightning.loggers import WandbLogger
 
+from tempcons.base.runtime.run_files import final_folder
 from tempcons.base.settings.typed import build_dataclass
 from tempcons.errors import ConfigError
 from tempcons.networks.training.callbacks import VALIDATED
@@ -38,12 +39,15 @@ class WandbRunLogger(WandbLogger):
     def __init__(self, save_dir: str, settings: dict[str, Any], **options: Any) -> None:
         config = build_dataclass(WandbConfig, options, "logger")
         self._initial_settings = set(settings)
+        folder = final_folder(Path(save_dir))
+        is_job = job_run_id(folder) is not None
         with ExitStack() as stack:
             is_nested = stack.enter_context(wandb_session(config.mode))
-            run = start_wandb(config, Path(save_dir), settings, is_nested=is_nested)
+            # A job that is killed must find its log again. W&B gives each log a new folder, so it replaces nothing.
+            run = start_wandb(config, folder if is_job else Path(save_dir), settings, is_nested=is_nested)
             super().__init__(experiment=run, save_dir=save_dir)
             # A resumed run's summary holds the last value of each key that reached W&B, even if the job was killed.
-            self._uploaded = positions(dict(run.summary)) if run.resumed and job_run_id(Path(save_dir)) else {}
+            self._uploaded = positions(dict(run.summary)) if run.resumed and is_job else {}
             self._session = stack.pop_all()
 
     def __getstate__(self) -> dict[str, Any]:
@@ -134,14 +138,14 @@ def start_wandb(config: WandbConfig, folder: Path, settings: dict[str, Any], is_
             entity=config.entity or None,
             group=config.group or None,
             tags=list(dict.fromkeys([*config.tags, *inherited_tags])),
-            name=config.name or folder.name,
+            name=config.name or final_folder(folder).name,
             id=job_id or (secrets.token_hex(8) if is_nested else None),
             reinit="create_new",  # leaves wandb.run to the calling program
             resume="allow" if job_id and config.mode == "online" else None,
             dir=str(folder),  # not WANDB_DIR: a repeated job must find its earlier logs
             mode=config.mode,  # type: ignore[arg-type]
             config=settings,
-            settings=wandb.Settings(console="off"),
+            settings=wandb.Settings(console="off", symlink=False),
         )
     except wandb.errors.UsageError as error:
         what = f"W&B online needs an account ({error})"

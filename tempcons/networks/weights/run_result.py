@@ -15,9 +15,10 @@ from safetensors import SafetensorError, safe_open
 from torch import Tensor, nn
 
 from tempcons.errors import InputError
+from tempcons.networks.clip_detail import DetailedGenerator
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.module_copy import COMPILED_MODULE
-from tempcons.networks.weights.stored_detail import Generator, with_stored_detail
+from tempcons.networks.weights.stored_detail import BUFFER, Generator, with_stored_detail
 
 FORMAT = 2
 HEADER_KEY = "tempcons"
@@ -62,6 +63,14 @@ class ResultFile:
         """Return the tensors that differ from the original generator's, by their names in its state dict."""
         names = [name for name in self.tensors if name.startswith(WEIGHTS)]
         return _with_plain_names({name.removeprefix(WEIGHTS): self.tensors[name] for name in names})
+
+    def is_rendered_by(self, generator: nn.Module) -> bool:
+        """Return whether a generator has all the weights that the result has changed, to the stored precision."""
+        state = _with_plain_names(tensors_of(generator))
+        changed = self.changed_weights()
+        if changed.pop(BUFFER, None) is not None and not isinstance(generator, DetailedGenerator):
+            return False
+        return all(name in state and state[name].to(value.dtype).equal(value) for name, value in changed.items())
 
     def tuned(self, original: Generator) -> Generator:
         """Return the frozen generator of the result. It takes over the original's weights, and changes them.

@@ -1,7 +1,6 @@
 """The optional columns of a run's table, and its values per frame as CSV."""
 
 from collections.abc import Mapping
-from pathlib import Path
 from typing import Any
 
 import pandas as pd
@@ -20,7 +19,8 @@ def columns_of(rows: Mapping[str, Mapping[str, Any]]) -> list[str]:
     return [*standard, *(name for name in optional if any(name in row for row in rows.values()))]
 
 
-def write_per_frame(path: Path, measured: Mapping[str, VideoMetrics]) -> None:
-    """Write the per-frame values of several videos as CSV."""
+def per_frame_csv(measured: Mapping[str, VideoMetrics]) -> bytes:
+    """Return the per-frame values of several videos as CSV."""
     rows = [{"variant": name, **row} for name, metrics in measured.items() for row in metrics.per_frame]
-    pd.DataFrame(rows).to_csv(path, index=False, lineterminator="\r\n")
+    text: str = pd.DataFrame(rows).to_csv(index=False, lineterminator="\r\n")
+    return text.encode()

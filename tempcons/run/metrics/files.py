@@ -12,9 +12,11 @@ import numpy as np
 import torch
 from scipy import stats
 
-from tempcons.base.cache import Cache, write_json
+from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.runtime.free_memory import free_memory
+from tempcons.base.runtime.new_files import json_bytes
+from tempcons.base.runtime.own_files import write_own
 from tempcons.base.runtime.threads import AT_ONCE
 from tempcons.consistency.metrics.common_pairs import describe_left_out
 from tempcons.consistency.metrics.evaluate import (
@@ -32,7 +34,7 @@ from tempcons.errors import ConfigError, InputError, check_number, id_ranges
 from tempcons.networks.family import load_lpips
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.raft import RaftFlow
-from tempcons.run.metrics.columns import write_per_frame
+from tempcons.run.metrics.columns import per_frame_csv
 from tempcons.run.metrics.table import COLUMNS, print_table
 from tempcons.video.clip import ClipConfig, open_clip, read_clip
 from tempcons.video.cuts import find_cuts
@@ -91,8 +93,8 @@ def run(arguments: argparse.Namespace) -> None:
     print_table(f"flow {flows[0].name}", rows | (means if count > 1 else {}), columns)
     if arguments.out is not None:
         conditions = {"flow": [flow.name for flow in flows], "size": arguments.size, "distance": "LPIPS (alex)"}
-        write_json(arguments.out / "metrics.json", {**rows, "conditions": conditions})
-        write_per_frame(arguments.out / "per_frame.csv", measured)
+        write_own(arguments.out, "metrics.json", json_bytes({**rows, "conditions": conditions}))
+        write_own(arguments.out, "per_frame.csv", per_frame_csv(measured))
 
 
 def _check_memory(videos: Sequence[str], flows: Sequence[FlowNetwork], size: int | None) -> None:

@@ -86,11 +86,17 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
     return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0: an empty layer that changes nothing
 
 
-def warn_if_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:
-    """Warn if an edit removes something that the person doesn't wear in any scene."""
-    for part in edit.parts:
-        if part.name in TAKE_OFF and not _wears_in_any_scene(geometry, TAKE_OFF[part.name]):
-            log.warning("edit: %s finds nothing to take off, but still changes the face", part.name)
+def without_idle_removals(edit: EditConfig, geometry: Geometry) -> EditConfig:
+    """Give strength 0 to each part that takes off what the person wears in no scene, unless the edit is forced."""
+    parts = edit.parts
+    for index, part in enumerate(parts):
+        is_removal = part.name in TAKE_OFF and part.strength > 0 and not (edit.force or part.force)
+        if is_removal and not _wears_in_any_scene(geometry, TAKE_OFF[part.name]):
+            log.warning("edit: %s finds nothing to take off, so it is left out; edit.force=true applies it", part.name)
+            parts[index] = replace(part, strength=0.0)
+    if parts == edit.parts:
+        return edit
+    return replace(edit, strength=1.0, stack=parts) if edit.stack else parts[0]
 
 
 def _wears_in_any_scene(geometry: Geometry, attribute: str) -> bool:

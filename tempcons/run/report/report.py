@@ -29,7 +29,7 @@ from tempcons.networks.weights import registry
 from tempcons.networks.weights.settings import FACE_RECOGNITION
 from tempcons.run.config import Config
 from tempcons.run.metrics import delivered
-from tempcons.run.metrics.columns import columns_of, write_per_frame
+from tempcons.run.metrics.columns import columns_of, per_frame_csv
 from tempcons.run.metrics.crops import metric_conditions
 from tempcons.run.metrics.full_frames import Metrics
 from tempcons.run.metrics.reconstruction import PICTURE, Reconstruction
@@ -178,7 +178,7 @@ def write_report(folder: Path, run: Run, written: Mapping[str, Path] | None = No
         Image.fromarray(draw_masks(masks)).save(files[f"masks_{phase}"])
     if run.reconstruction:
         files["reconstruction"] = shutil.copyfile(run.reconstruction.picture, folder / PICTURE)
-    write_per_frame(folder / "per_frame.csv", run.metrics)
+    (folder / "per_frame.csv").write_bytes(per_frame_csv(run.metrics))
     write_json(folder / "metrics.json", metrics_document(run))
     outputs = {name: path.name for name, path in files.items()}
     manifest = {**run.manifest, "outputs": outputs}

@@ -33,9 +33,9 @@ def deliver(edits: Sequence[PersonResult], job: Job) -> dict[str, Path]:
     """
     config = job.config
     first = edits[0].composited
-    if first is None or config.dry_run:
+    if first is None or job.claim is None:
         return {}
-    targets = Targets(job.folder)
+    targets = Targets(job.claim.staging)
     title = f"{config.edit.name}, draft" if config.draft else config.title
 
     def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
@@ -50,10 +50,11 @@ def deliver(edits: Sequence[PersonResult], job: Job) -> dict[str, Path]:
         else:
             with opencv_in_one_thread():
                 files = write_edited(targets, job.clip, edit, config.render, title, config.draft)
-    job.remove_earlier_run()
+    files = job.claim.publish(files)
     if (extended := extension.load()) is not None:
         weights = provenance(config, job.clip, job.context)["weights"]
-        files |= extended.save_layers(job.folder, config.edit.name, first.reusable_layers(), weights)
+        layers = extended.save_layers(job.claim.staging, config.edit.name, first.reusable_layers(), weights)
+        files |= job.claim.publish(layers)
     if not job.is_direct:
         log.info("%s is finished; now it is measured", files["full"])
     return files
@@ -66,18 +67,20 @@ def save_report(
 
     ``manifest.json`` is written in either case.
     """
+    assert job.claim is not None, "a dry run writes nothing"
+    staging = job.claim.staging
     if report is None:
         manifest = {**provenance(job.config, job.clip, job.context), "settings": job.config.composed}
-        write_json(job.folder / "manifest.json", manifest)
-        return dict(files)
+        write_json(staging / "manifest.json", manifest)
+        return job.claim.publish(files)
     phase_folders = {name: phase.folder for name, phase in edits[0].references.phases.items() if name != MOVED}
     original = unwrapped(job.context.family.generator)
     device = job.context.family.device
-    with all_or_nothing(job.folder):
+    with all_or_nothing(staging):
         job.run_log.log_epochs(phase_folders, job.context.cache.reused)
-        write_results(job.folder, stored_results(report, edits), original, job.config.family.generator, device)
-        all_files = write_report(job.folder, report, files)
-    job.remove_earlier_run()
+        write_results(staging, stored_results(report, edits), original, job.config.family.generator, device)
+        all_files = write_report(staging, report, files)
+    all_files = job.claim.publish(all_files)
     job.run_log.log_settings({name: report.settings[name] for name in (USED, PLAN)})
     job.run_log.log_results(report.logged, all_files)
     return all_files

@@ -10,7 +10,7 @@ from tempcons.faces.tracking.survey import survey_clip
 from tempcons.networks.context import Context
 from tempcons.run.config import Config
 from tempcons.run.person import CompositedPerson, Person, PhaseResults, edit_person
-from tempcons.run.planning.plan import PlannedLayer, warn_if_nothing_to_remove
+from tempcons.run.planning.plan import PlannedLayer, without_idle_removals
 from tempcons.run.stages.editors import check_results
 from tempcons.run.stages.job import Job
 from tempcons.run.stages.reference_frames import composited_references, direct_edit, reference_indices
@@ -55,6 +55,7 @@ def apply_edit(
     config: Config, person: Person, earlier: Sequence[PersonResult], job: Job, method: Method
 ) -> PersonResult:
     """Edit an inverted person on top of the ``earlier`` people. Only the first person's phases are logged."""
+    config = replace(config, edit=without_idle_removals(config.edit, person.geometry))
     if not job.composites:
         return PersonResult(config, person, method(config, person, None, job.context), None)
     context = job.context.without_logging() if earlier else job.context
@@ -88,5 +89,4 @@ def composite_person(
         has_logged |= is_logged
         return method(config, person, layer, context if is_logged else context.without_logging())
 
-    warn_if_nothing_to_remove(config.edit, person.geometry)
     return edit_person(person, config.edit, config.stitch, render, background, context, config.draft)

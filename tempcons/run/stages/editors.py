@@ -23,14 +23,13 @@ def prepare_editors(config: Config, job: Job) -> Config:
     Raises:
         TempconsError: an editor's input is wrong, such as examples without a face.
     """
-    folder = None if config.dry_run else job.folder
-    return replace(config, edit=_with_editors(config.edit, lambda editor: editor.prepare(job.context, folder)))
+    return replace(config, edit=_with_editors(config.edit, lambda editor: editor.prepare(job.context, job.staging)))
 
 
 def adapt_editors(config: Config, person: Person, job: Job) -> Config:
     """Return the settings with each prepared editor replaced by the result of its ``adapt`` to an inverted person."""
     inverted = person.latents, person.geometry.select(person.inverted_indices)
-    folder = None if config.dry_run else job.folder
+    folder = job.staging
     return replace(config, edit=_with_editors(config.edit, lambda editor: editor.adapt(*inverted, job.context, folder)))
 
 

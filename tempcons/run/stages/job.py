@@ -9,7 +9,7 @@ from pathlib import Path
 
 from tempcons.base.cache import Cache
 from tempcons.base.runtime import run_files
-from tempcons.base.runtime.folder_claim import Claim, claim_folder, current_claim
+from tempcons.base.runtime.folder_claim import Claim, claim_folder
 from tempcons.base.settings.named_inputs import named_inputs
 from tempcons.consistency.setup.checks import check_trainable
 from tempcons.networks.context import Context
@@ -34,7 +34,8 @@ class Job:
     """The inputs and resources of one run."""
 
     config: Config
-    folder: Path  # the folder of the outputs
+    folder: Path  # the folder in which the outputs end up
+    claim: Claim | None  # on that folder; None for a dry run
     clip: Clip
     context: Context
     run_log: RunLog
@@ -55,10 +56,10 @@ class Job:
         """Whether the edit is composited into the source. Otherwise the run ends with the aligned crops."""
         return self.is_photo or self.config.composites
 
-    def remove_earlier_run(self) -> None:
-        """Give up the run that the folder had before, because this one has written a result."""
-        if claim := current_claim(self.folder):
-            claim.remove_earlier_run()
+    @property
+    def staging(self) -> Path | None:
+        """The folder that the outputs are written to, until they are published. A dry run has none."""
+        return self.claim.staging if self.claim else None
 
 
 def claim_for_run(config: Config, folder: Path) -> AbstractContextManager[Claim | None]:
@@ -67,7 +68,7 @@ def claim_for_run(config: Config, folder: Path) -> AbstractContextManager[Claim 
 
 
 @contextmanager
-def open_job(config: Config, folder: Path) -> Iterator[Job]:
+def open_job(config: Config, folder: Path, claim: Claim | None = None) -> Iterator[Job]:
     """Read the clip, load the networks and start the loggers. Checks that can fail come before any slow stage.
 
     Raises:
@@ -83,14 +84,15 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
     log.info("device: %s, generator: %d px, budget: %s", describe_device(device), family.size, budget)
     face_network = load_face_network(device) if config.metrics.identity and not config.dry_run else None
     is_photo = len(source.frames) == 1
-    if claim := current_claim(folder):
+    if claim:
         claim.reserve(*_output_names(config, is_photo))
     warn_of_unused_settings(config.edit, config.composed, is_photo or config.composites)
     warn_of_unused_recipe(config, family, len(source.frames))
     # Without phases there is nothing to log, and W&B takes seconds to start.
     loggers = [] if is_photo or config.draft or config.dry_run else config.logger
-    trainer = replace(config.trainer, root_dir=str(folder))
-    with explain_memory(config.trainer.name), RunLog(loggers, folder, config.composed) as run_log:
+    staging = claim.staging if claim else folder
+    trainer = replace(config.trainer, root_dir=str(staging))
+    with explain_memory(config.trainer.name), RunLog(loggers, staging, config.composed) as run_log:
         context = Context(family, cache, trainer, config.seed, run_log.loggers, config.metrics.every_epochs)
         context = replace(context, log_id=run_log.id, log_gradients=config.metrics.gradients)
         config.edit.span.check(source.timestamps_s)
@@ -99,7 +101,7 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
         if is_photo:
             log.info("%s is a photo, so the phases and the metrics are skipped", source.source.name)
         with time_left(config, source):
-            yield Job(config, folder, source, context, run_log, face_network)
+            yield Job(config, folder, claim, source, context, run_log, face_network)
 
 
 def _output_names(config: Config, is_photo: bool) -> list[str]:

@@ -1,5 +1,6 @@
 """Hydra callback that runs before and after a sweep."""
 
+import os
 import shutil
 import sys
 from importlib import import_module
@@ -9,18 +10,20 @@ from typing import Any
 from hydra.experimental.callback import Callback
 from omegaconf import DictConfig, OmegaConf
 
+from tempcons.base.runtime.own_files import write_own
 from tempcons.base.settings.argument import setting_name
 from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.hydra_internals import expand_jobs, parse_overrides
 from tempcons.base.settings.origin import Origin
-from tempcons.base.settings.saved_run import load_saved_run
-from tempcons.errors import ConfigError, InputError
+from tempcons.base.settings.saved_run import SWEEP_FILE, load_saved_run
+from tempcons.errors import ConfigError, TempconsError
 from tempcons.run.sweep.history import note_command
 from tempcons.run.sweep.launchers import check_devices, prepare_launcher
 from tempcons.run.sweep.names import sweep_arguments, swept_settings
 from tempcons.run.sweep.search import describe_best, is_search, prepare_search
 
 LOG_WIDTH = 120  # characters of a line of the table, if the output is not a terminal
+MAX_NAME_BYTES = 255
 
 
 class SweepCallback(Callback):
@@ -34,6 +37,7 @@ class SweepCallback(Callback):
         from tempcons.run.sweep.grid import expand_clips, renew_grid  # loads the video libraries
 
         with report_errors():
+            check_name(config)
             renew_grid(config)
             # This names the folder after the command as it was typed, so a clip that is added later joins the sweep.
             folder = config.hydra.sweep.dir
@@ -46,6 +50,8 @@ class SweepCallback(Callback):
             jobs = [] if is_search(config.hydra) else list_jobs(config.hydra)
             prepare_launcher(config, len(jobs) or config.hydra.sweeper.get("n_trials", sys.maxsize))
             note_command(Path(folder), jobs)
+            if jobs:  # Hydra is about to write the same text there, over whatever it finds
+                write_own(Path(folder), SWEEP_FILE, OmegaConf.to_yaml(config).encode(), makes_room=True)
         print(f"sweep: {folder}", flush=True)
 
     def on_multirun_end(self, config: DictConfig, **kwargs: Any) -> None:
@@ -68,7 +74,7 @@ class SweepCallback(Callback):
                 print(f"failed: {describe_job(job)}: {job.error}", file=sys.stderr)
             print(*describe_skipped(jobs), f"sweep {folder}: {count_states(jobs)}", sep="\n", file=sys.stderr)
             print(f"report: {write_sweep_page(folder)}", flush=True)
-        except (InputError, OSError) as error:
+        except (TempconsError, OSError) as error:
             print(f"no report: {error}", file=sys.stderr)
         finally:
             if any(jobs.state == "failed"):
@@ -78,6 +84,14 @@ class SweepCallback(Callback):
                 print("repeat the command to run only the unfinished jobs", file=sys.stderr)
             if any(jobs.state.isin(["failed", "missing"])) or not any(jobs.state == "done"):
                 sys.exit(1)
+
+
+def check_name(config: DictConfig) -> None:
+    """Raise ConfigError if ``sweep.name`` is too long for the name of a folder."""
+    name = str(OmegaConf.select(config, "sweep.name"))
+    if any(len(os.fsencode(part)) > MAX_NAME_BYTES for part in Path(name).parts):
+        finding = f"sweep.name has {len(name)} characters, but a folder's name holds at most {MAX_NAME_BYTES} bytes"
+        raise ConfigError("sweep", finding, "shorten sweep.name")
 
 
 def print_results(folder: Path, latest: set[str]) -> None:

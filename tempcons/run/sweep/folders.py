@@ -5,6 +5,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
+from tempcons.base.runtime.latest import is_link
+from tempcons.base.runtime.own_files import FileRecord, write_own
 from tempcons.base.runtime.run_files import is_run_folder
 from tempcons.base.settings.saved_run import SWEEP_FILE, read_when_written
 from tempcons.errors import InputError
@@ -39,7 +41,17 @@ def is_sweep(folders: Folders) -> bool:
     if others or any((folder / name).is_file() for name in (SWEEP_FILE, COMMANDS)):
         return not others
     runs = list(filter(is_run_folder, folder.glob("*/")))
-    return bool(runs) and all(is_job(run) and not run.is_symlink() for run in runs)
+    return bool(runs) and all(is_job(run) and not is_link(run) for run in runs)
+
+
+def write_in_sweep(folder: Path, name: str, content: bytes) -> Path:
+    """Write a report, a table or a plot into any folder. In a stored sweep, the one without a record is moved aside.
+
+    Raises:
+        ConfigError: a file of the user's has that name.
+    """
+    is_stored = is_sweep(folder) and not FileRecord(folder, name).path.exists()
+    return write_own(folder, name, content, makes_room=is_stored)
 
 
 def sweeps_and_runs(folders: Folders) -> dict[Path, bool]:
@@ -75,7 +87,7 @@ def _parts_below(folder: Path, depth: int) -> Iterator[Path]:
         yield folder
     elif depth:
         for child in sorted(folder.glob("[!.]*/")):
-            if not (child.name == "latest" and child.is_symlink()):
+            if not (child.name == "latest" and is_link(child)):
                 yield from _parts_below(child, depth - 1)
 
 

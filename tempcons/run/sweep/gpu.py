@@ -27,6 +27,10 @@ def reserve_gpu(accelerator: str = "auto") -> Iterator[None]:
 
     A process keeps its first GPU, because CUDA can't switch after initialisation. Does nothing without GPUs.
     """
+    if accelerator == "cpu" and os.environ.get(JOB_GPUS_ENV):
+        # Lightning starts CUDA for a job on the CPU too. So a worker that may get a job on a GPU chooses its card now.
+        gpus = visible_gpus()
+        _keep_only(claim_gpu(gpus) or gpus[0])
     if accelerator == "cpu" or not (gpus := visible_gpus()):
         yield
         return
@@ -34,13 +38,17 @@ def reserve_gpu(accelerator: str = "auto") -> Iterator[None]:
 
     claimed = claim_gpu(gpus)
     name, lock = wait_for_free_gpu([claimed] if claimed else gpus)
-    os.environ[VISIBLE_GPUS_ENV] = name
-    os.environ.pop(JOB_GPUS_ENV, None)
+    _keep_only(name)
     try:
         yield
     finally:
         torch.cuda.empty_cache()
         lock.release()
+
+
+def _keep_only(gpu: str) -> None:
+    os.environ[VISIBLE_GPUS_ENV] = gpu
+    os.environ.pop(JOB_GPUS_ENV, None)
 
 
 def visible_gpus() -> list[str]:

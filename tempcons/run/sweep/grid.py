@@ -28,6 +28,7 @@ from tempcons.video.clip_sets import clips_in_set, matching_clips
 
 # A run takes only one option of each of these groups.
 SINGLE_GROUPS = ("clip", "edit", "inversion", "family", "domain", "budget", "stitch", "compare", "flow")
+LISTED_CLIPS = 20
 
 
 def experiment_grid(config: DictConfig) -> list[str]:
@@ -94,7 +95,10 @@ def expand_clips(config: DictConfig) -> None:
     with flag_override(config.hydra, "readonly", False):
         # The first setting changes most slowly, so a sweep that is stopped has all results of its first clips.
         config.hydra.overrides.task = [expanded, *(argument for argument in task if argument not in given)]
-    print(f"clips: {len(clips)}", flush=True)
+    names = list(clips.values())
+    if len(names) > LISTED_CLIPS:
+        names[LISTED_CLIPS:] = [f"and {len(names) - LISTED_CLIPS} more"]
+    print(f"clips: {len(clips)}", *names, sep="\n  ", flush=True)
 
 
 def check_single_clip(config: DictConfig, hydra: Any, arguments: Sequence[str]) -> None:

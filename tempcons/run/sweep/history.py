@@ -9,11 +9,11 @@ from pathlib import Path
 
 from filelock import FileLock
 
-from tempcons.base.cache import write_json
+from tempcons.base.runtime.own_files import STATE, write_bookkeeping
 from tempcons.base.runtime.run_files import LAUNCHES
 from tempcons.base.settings.argument import Argument
 from tempcons.base.settings.quoting import CLIP, override_values
-from tempcons.run.record import affects_result, clip_content, now, read_json
+from tempcons.run.record import affects_result, clip_content, damaged, now, read_json
 
 COMMANDS = "commands.json"
 
@@ -33,23 +33,26 @@ def note_command(sweep: Path, jobs: Sequence[Sequence[str]]) -> None:
     """Add the command that is starting to a sweep's history, given the overrides of its jobs."""
     paths = dict.fromkeys(typed[CLIP] for typed in map(typed_values, jobs) if CLIP in typed)
     command = Command(now(), list(map(list, jobs)), {path: clip_content(path) for path in paths})
-    sweep.mkdir(parents=True, exist_ok=True)
-    with FileLock(sweep / ".lock"):
+    (sweep / STATE).mkdir(parents=True, exist_ok=True)
+    with FileLock(sweep / STATE / "commands.lock"):
         earlier = read_commands(sweep)
         if earlier and earlier[-1].jobs == command.jobs:
             earlier.pop()
-        write_json(sweep / COMMANDS, [*map(asdict, earlier), asdict(command)])
+        write_bookkeeping(sweep, COMMANDS, [*map(asdict, earlier), asdict(command)])
 
 
 def read_commands(sweep: Path) -> list[Command]:
-    """Return a sweep's commands, the latest last. Sweeps of earlier releases have none."""
-    return [Command(**command) for command in read_json(sweep / COMMANDS, [])]
+    """Return a sweep's commands, the latest last; InputError if they are damaged. Earlier releases saved none."""
+    try:
+        return [Command(**command) for command in read_json(sweep / COMMANDS, [])]
+    except TypeError as error:
+        raise damaged(sweep / COMMANDS) from error
 
 
 def note_launch(job: Path, overrides: Sequence[str]) -> None:
     """Note that a command has just asked for a job, with these overrides."""
     earlier = [launch for launch in read_launches(job) if launch[1] != list(overrides)]
-    write_json(job / LAUNCHES, [*earlier, (now(), overrides)])
+    write_bookkeeping(job, LAUNCHES, [*earlier, (now(), overrides)])
 
 
 def read_launches(job: Path) -> list[tuple[str, list[str]]]:

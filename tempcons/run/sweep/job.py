@@ -11,12 +11,15 @@ from filelock import FileLock
 from hydra.core.hydra_config import HydraConfig
 from omegaconf import DictConfig, OmegaConf
 
-from tempcons.base.cache import make_key, write_json
+from tempcons.base.cache import make_key
 from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.exit_codes import explain_unwritable
-from tempcons.base.runtime.run_files import RECORD
+from tempcons.base.runtime.folder_claim import claim_folder
+from tempcons.base.runtime.own_files import STATE, move_others_aside, write_bookkeeping
+from tempcons.base.runtime.run_files import LOG, RECORD, SETTINGS
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.cli import report_errors
+from tempcons.base.settings.named_inputs import named_inputs
 from tempcons.base.settings.old_names import ENDS
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.recipes import plain_values
@@ -24,6 +27,7 @@ from tempcons.errors import MissingWeightsError, TempconsError, describe_error, 
 from tempcons.networks.training.job_log import begin_attempt
 from tempcons.networks.training.logger_settings import log_destinations
 from tempcons.networks.weights.registry import why_unavailable
+from tempcons.run.hydra_files import files_of_job
 from tempcons.run.record import code_digests, recorded
 from tempcons.run.sweep.gpu import reserve_gpu
 from tempcons.run.sweep.history import note_launch
@@ -44,29 +48,36 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
     nobody has published counts as skipped, as repeating it wouldn't help.
     """
     hydra = HydraConfig.get()
-    try:
-        with explain_unwritable():
-            note_launch(folder, job_origin().overrides)
-            check_devices(config, hydra)
-            metrics = run_once(config, folder)
-    except Exception as error:
-        if "logged" in read_status(folder):  # it only lacked a further log, and stays finished
-            with report_errors():
-                raise
-        missing = error.names if isinstance(error, MissingWeightsError) else []
-        if reason := "; ".join(filter(None, map(why_unavailable, missing))):
-            log.warning("%s is skipped: %s", folder.name, reason)
-            write_json(folder / STATUS, {"state": "skipped", "error": reason})
+    (folder / STATE).mkdir(exist_ok=True)
+    # A job on a cluster may outlive the command that started it.
+    with FileLock(folder / STATE / "job.lock"), files_of_job(config, folder):
+        try:
+            with explain_unwritable():
+                note_launch(folder, job_origin().overrides)
+                check_devices(config, hydra)
+                metrics = run_once(config, folder)
+        except Exception as error:
+            if "logged" in read_status(folder):  # it only lacked a further log, and stays finished
+                with report_errors():
+                    raise
+            write_bookkeeping(folder, STATUS, _status_after(error, folder))
             return None
-        cause = first_cause(error)
-        text = describe_error(cause)
-        log.error("%s failed: %s", folder.name, text, exc_info=not isinstance(cause, TempconsError))
-        write_json(folder / STATUS, {"state": "failed", "error": text, "traceback": traceback.format_exc()})
-        return None
     if not is_search(hydra):
         return None
     with report_errors():  # the sweeper would go on after an exception, but not after an exit
         return select_objectives(metrics, objective_names(config, hydra), is_first=hydra.job.num == 0)
+
+
+def _status_after(error: Exception, folder: Path) -> dict[str, str]:
+    """Log the error that is being handled, and return the status of the job that it has ended."""
+    missing = error.names if isinstance(error, MissingWeightsError) else []
+    if reason := "; ".join(filter(None, map(why_unavailable, missing))):
+        log.warning("%s is skipped: %s", folder.name, reason)
+        return {"state": "skipped", "error": reason}
+    cause = first_cause(error)
+    text = describe_error(cause)
+    log.error("%s failed: %s", folder.name, text, exc_info=not isinstance(cause, TempconsError))
+    return {"state": "failed", "error": text, "traceback": traceback.format_exc()}
 
 
 def run(config: DictConfig, folder: Path) -> dict[str, float]:
@@ -93,38 +104,37 @@ def run(config: DictConfig, folder: Path) -> dict[str, float]:
 
 
 def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
-    """Run the job in ``folder`` unless it is finished and logged, and return its metrics.
-
-    The folder is locked because a job on a cluster may outlive the command that started it.
-    """
-    with FileLock(folder / ".lock"):
-        status = read_status(folder)
-        # The folder is named after the settings, unless the user has set hydra.sweep.subdir.
-        code = code_key(config, job_origin().folders) + job_key(config)
-        logger_settings: Any = OmegaConf.to_container(config.logger, resolve=True)
-        destinations = log_destinations(logger_settings)
-        if status["state"] == "done":
-            logged = set(status.get("logged", []))
-            if status.get("code") != code:
-                log.info("%s was finished by other code or with other settings, running it again", folder.name)
-            elif not (folder / RECORD).exists():
-                log.info("%s has lost its %s, running it again", folder.name, RECORD)
-            elif destinations <= logged:
-                log.info("%s is already finished, skipping it", folder.name)
-                return status["metrics"]
-            else:
-                log.info("%s was finished with other loggers, logging it from the cache", folder.name)
-                destinations |= logged
+    """Run the job in ``folder`` unless it is finished and logged, and return its metrics."""
+    status = read_status(folder)
+    # The folder is named after the settings, unless the user has set hydra.sweep.subdir.
+    code = code_key(config, job_origin().folders) + job_key(config)
+    logger_settings: Any = OmegaConf.to_container(config.logger, resolve=True)
+    destinations = log_destinations(logger_settings)
+    if status["state"] == "done":
+        logged = set(status.get("logged", []))
         if status.get("code") != code:
-            (folder / STATUS).unlink(missing_ok=True)
-        if "project" in config.logger and not config.logger.get("group", "absent"):
-            OmegaConf.update(config, "logger.group", folder.parent.name)
-        name_after_settings(config, folder)
-        begin_attempt(folder, code)
-        with reserve_gpu(config.trainer.accelerator):
-            metrics = run(config, folder)
-        write_json(folder / STATUS, {"state": "done", "code": code, "logged": sorted(destinations), "metrics": metrics})
-        return metrics
+            log.info("%s was finished by other code or with other settings, running it again", folder.name)
+        elif not (folder / RECORD).exists():
+            log.info("%s has lost its %s, running it again", folder.name, RECORD)
+        elif destinations <= logged:
+            log.info("%s is already finished, skipping it", folder.name)
+            return status["metrics"]
+        else:
+            log.info("%s was finished with other loggers, logging it from the cache", folder.name)
+            destinations |= logged
+    if status.get("code") != code:
+        move_others_aside(folder, STATUS)
+        (folder / STATUS).unlink(missing_ok=True)
+    if "project" in config.logger and not config.logger.get("group", "absent"):
+        OmegaConf.update(config, "logger.group", folder.parent.name)
+    name_after_settings(config, folder)
+    begin_attempt(folder, code)
+    staying = [*named_inputs(config), *(folder / name for name in (*SETTINGS, LOG))]
+    with reserve_gpu(config.trainer.accelerator), claim_folder(folder, staying, makes_room=True):
+        metrics = run(config, folder)
+    done = {"state": "done", "code": code, "logged": sorted(destinations), "metrics": metrics}
+    write_bookkeeping(folder, STATUS, done)
+    return metrics
 
 
 def name_after_settings(config: DictConfig, folder: Path) -> None:

@@ -14,7 +14,7 @@ from matplotlib.figure import Figure
 
 from tempcons.consistency.stage_names import SOURCE
 from tempcons.run.report.page import Video, data_url, templates, title_of
-from tempcons.run.sweep.folders import Folders, is_sweep
+from tempcons.run.sweep.folders import Folders, is_sweep, write_in_sweep
 from tempcons.run.sweep.plot import ERROR_BARS, ERRORS, escape_math, plot_differences, plot_settings, plot_training
 from tempcons.run.sweep.results import command_line, count_states, describe_job, metrics_of, read_curves
 from tempcons.run.sweep.study import read_study
@@ -80,9 +80,7 @@ def write_sweep_page(folder: Folders, all_clips: bool = False) -> Path:
         videos=videos,
         command=command_line(folder),
     )
-    path = root / "report.html"
-    path.write_text(html, encoding="utf-8")
-    return path
+    return write_in_sweep(root, "report.html", html.encode())
 
 
 def _report_url(job: str) -> str:

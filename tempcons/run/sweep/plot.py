@@ -1,5 +1,6 @@
 """Plots a sweep's metrics against its settings and each other, and its training curves."""
 
+import io
 from collections.abc import Mapping
 from math import ceil
 from pathlib import Path
@@ -12,6 +13,7 @@ from matplotlib.lines import Line2D
 from matplotlib.ticker import PercentFormatter
 
 from tempcons.errors import InputError
+from tempcons.run.sweep.folders import write_in_sweep
 from tempcons.run.sweep.results import CHANGES
 from tempcons.run.sweep.tables import measured_columns
 from tempcons.run.sweep.variants import (
@@ -205,11 +207,10 @@ def _training_points(curves: Mapping[str, pd.DataFrame], metrics: pd.DataFrame) 
 
 
 def write_plot(table: pd.DataFrame, path: Path) -> Path:
-    """Save :func:`plot_settings` as an image file. Raises the same errors."""
-    figure = plot_settings(table)
-    path.parent.mkdir(parents=True, exist_ok=True)
-    figure.savefig(path, dpi=90)
-    return path
+    """Save :func:`plot_settings` as a PNG. Raises the same errors, and ConfigError if a file is in the way."""
+    file = io.BytesIO()
+    plot_settings(table).savefig(file, format="png", dpi=90)
+    return write_in_sweep(path.parent, path.name, file.getvalue())
 
 
 def escape_math(text: str) -> str:

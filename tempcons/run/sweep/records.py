@@ -15,13 +15,14 @@ from tempcons.base.settings.quoting import CLIP, FILES
 from tempcons.base.settings.saved_run import SavedRun, load_saved_run
 from tempcons.errors import InputError, TempconsError
 from tempcons.run.nested_settings import flattened, format_value
-from tempcons.run.record import FORMAT, affects_result, read_json, used_settings
+from tempcons.run.record import FORMAT, affects_result, damaged, read_json, used_settings
 from tempcons.run.sweep.folders import is_job, run_status
 from tempcons.run.sweep.history import Command, Row, read_launches, row_of, typed_values
 from tempcons.run.sweep.job import METRICS
 from tempcons.video.clip import DEMO
 
 Texts = dict[str, str]
+ENTRIES = {"finished": str, "overrides": list, "settings": dict, "contents": dict, "code": dict, "sources": dict}
 
 
 @dataclass(frozen=True, eq=False)
@@ -68,11 +69,9 @@ def read_record(run: Path, start: Path | None = None) -> Record:
     """
     status = run_status(run)
     launches = read_launches(run)
-    stored = read_json(run / RECORD, None) if status["state"] == "done" else None
+    stored = _read_stored(run / RECORD) if status["state"] == "done" else None
     if status["state"] == "done" and launches and not stored:  # the job has lost its record, and will run again
         status = {"state": "missing"}
-    if stored and stored["format"] > FORMAT:
-        raise InputError("sweep", f"{run / RECORD} has format {stored['format']}", "upgrade tempcons")
     if launches:
         time, overrides = launches[-1]
     else:
@@ -90,6 +89,18 @@ def read_record(run: Path, start: Path | None = None) -> Record:
     if record.values.get("codes", "null") != "null":  # such a run ignores the options that Hydra has chosen for these
         return replace(record, values=record.values | dict.fromkeys(("edit", "inversion"), "null"))
     return record
+
+
+def _read_stored(path: Path) -> dict[str, Any] | None:
+    """Read a ``record.json``, if there is one; InputError if it is damaged, or comes from a later release."""
+    if not (stored := read_json(path, None)):
+        return None
+    version = stored.get("format") if isinstance(stored, dict) else None
+    if isinstance(version, int) and version > FORMAT:
+        raise InputError("sweep", f"{path} has format {version}", "upgrade tempcons")
+    if version != FORMAT or not all(isinstance(stored.get(name), kind) for name, kind in ENTRIES.items()):
+        raise damaged(path)
+    return stored
 
 
 def _with_record(record: Record, stored: Mapping[str, Any]) -> Record:

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from tempcons.editing.inversion.latents import Latents
     from tempcons.faces.geometry import Geometry
     from tempcons.networks.context import Context
+from tempcons.base.runtime.run_files import final_folder
 
 log = logging.getLogger(__name__)
 
@@ -85,8 +86,9 @@ def _deliver(learned: Path, folder: Path | None, is_final: bool) -> str:
     from tempcons.studio.example_styles.learn import PREVIEW_FILE, STYLE_FILE
 
     if folder is not None:
-        style = shutil.copy(learned / STYLE_FILE, folder)
-        preview = shutil.copy(learned / PREVIEW_FILE, folder)
+        shutil.copy(learned / STYLE_FILE, folder)
+        shutil.copy(learned / PREVIEW_FILE, folder)
         if is_final:
-            log.info("style: see %s; for other clips, set edit=examples edit.file=%s", preview, style)
+            style = final_folder(folder) / STYLE_FILE
+            log.info("style: see %s; for other clips, set edit=examples edit.file=%s", learned / PREVIEW_FILE, style)
     return str(learned / STYLE_FILE)

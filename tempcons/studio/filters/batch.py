@@ -25,6 +25,7 @@ log = logging.getLogger(__name__)
 
 FOLDER = "applied"  # the subfolder of ``output.root`` that gets the results
 RECORDS = ".records"  # a folder next to the results, which records the source and settings of each
+REVISION = 2  # rises when earlier results must no longer count as finished, such as those that leak a position
 FILTER_BYTES = 40  # a result's name keeps this much of the filter's name
 
 
@@ -85,7 +86,7 @@ def _apply_once(filter_: Filter, source: Path, folder: Path, settings: ApplySett
             record = folder / RECORDS / f"{stem}.json"
             if (files := _read_record(record, key)) and all((folder / file).is_file() for file in files.values()):
                 return _to_outcome(source, {kind: folder / file for kind, file in files.items()}, was_finished=True)
-            if files or not any(path.stem in (stem, f"{stem}_layer") for path in folder.iterdir()):
+            if not any(path.stem in (stem, f"{stem}_layer") for path in folder.iterdir()):
                 break
         written = apply_filter(filter_, source, Targets(folder, stem, f"{stem}_layer", source.name), settings)
         write_json(record, {"key": key, "files": {kind: path.name for kind, path in written.items()}})
@@ -107,7 +108,7 @@ def _read_record(record: Path, key: str) -> dict[str, str]:
 
 def _hash_settings(filter_: Filter, settings: ApplySettings) -> str:
     """Return the SHA-256 of everything that a result depends on, except its source."""
-    digest = hashlib.sha256(repr((replace(settings, root=Path()), filter_.commercial_use)).encode())
+    digest = hashlib.sha256(repr((REVISION, replace(settings, root=Path()), filter_.commercial_use)).encode())
     for kind, arrays in map(encode_layer, filter_.layers):
         digest.update(b"".join([kind.encode(), *(array.tobytes() for array in arrays.values())]))
     return digest.hexdigest()

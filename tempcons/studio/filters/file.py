@@ -41,6 +41,7 @@ import numpy as np
 from safetensors import SafetensorError, safe_open
 from safetensors.numpy import save
 
+from tempcons.base.runtime.run_files import final_folder
 from tempcons.compositing.layer import Layer
 from tempcons.errors import InputError
 from tempcons.networks.weights.arrays import holds_style
@@ -169,5 +170,5 @@ def save_run_filter(
         return {}
     licences = {record["name"]: record["licence"] for record in weights}
     path = save_filter(folder / f"filter{SUFFIX}", Filter(name, baked, licences, commercial_use=False))
-    log.info("filter: %s; tempcons apply puts it on other videos", path)
+    log.info("filter: %s; tempcons apply puts it on other videos", final_folder(folder) / path.name)
     return {"filter": path}

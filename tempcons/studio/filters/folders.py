@@ -9,7 +9,7 @@ from pathlib import Path
 from tempcons.errors import InputError
 from tempcons.video.encode import COMMENT
 from tempcons.video.image_file import open_image
-from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, is_photo, natural_key
+from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, is_photo, is_video_file, natural_key
 from tempcons.video.limits import MAX_FOLDER_FILES
 from tempcons.video.read import open_video
 
@@ -35,7 +35,7 @@ def list_sources(folder: Path, results: Path) -> list[Path]:
     originals = list[Path]()
     edited = list[Path]()
     for path in sorted(files, key=lambda path: natural_key(str(path))):
-        if path.suffix.lower() in IMAGE_SUFFIXES | VIDEO_SUFFIXES or is_photo(path):
+        if path.suffix.lower() in IMAGE_SUFFIXES or is_video_file(path) or is_photo(path):
             (edited if _is_result(path) else originals).append(path)
         else:
             log.warning("apply: skipped %s: not a known format of video or photo; name it to try it", path)

@@ -119,14 +119,14 @@ def _log_times(edit: Clip, original: Original) -> None:
         log.info("steady: the edit has frames between the original's; following its own motion")
 
 
-def video_settings(edit: Clip, original: Original | None, keep_location: bool) -> VideoSettings:
+def video_settings(edit: Clip, original: Original | None, keep_location: bool, keep_colour: bool) -> VideoSettings:
     """Return the edit's times, colour tags and audio. A folder of images takes those of its part of the original.
 
     Raises:
         InputError: a folder begins before its original, so the audio can't be synchronised.
     """
     if original is None or not edit.source.is_dir():
-        return settings_like(edit.source, edit.fps, edit.timestamps_s, keep_location)
+        return settings_like(edit.source, edit.fps, edit.timestamps_s, keep_location, keep_colour)
     source = original.clip
     alignment = original.alignment
     positions = alignment.positions if (np.diff(alignment.positions) > 0).all() else alignment.line
@@ -135,5 +135,6 @@ def video_settings(edit: Clip, original: Original | None, keep_location: bool) -
         raise InputError("steady", finding, "remove those frames, or leave the original out")
     times = times_at(source, positions - min(positions[0], 0))
     settings = settings_like(source.source, source.fps / alignment.step, times, keep_location)
+    settings = replace(settings, boxes=b"")  # the pictures may show only a part of the original
     has_gaps = not np.allclose(positions, alignment.line)
     return replace(settings, timestamps_s=times) if has_gaps else settings

@@ -1,6 +1,7 @@
 """Deflicker a video that any tool has edited; write the result and a report that compares it with its inputs."""
 
 import logging
+import math
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -13,15 +14,15 @@ from tempcons.base.runtime.new_files import all_or_nothing, check_folder
 from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.run_files import STEADY, SUMMARY
 from tempcons.run.metrics.table import print_table
-from tempcons.tools.deflicker.report import COLUMNS, PREVIEWS, TITLES, write_report
+from tempcons.tools.deflicker.report import COLUMNS, TITLES, Metrics, write_report
 from tempcons.tools.deflicker.settings import SteadySettings
-from tempcons.tools.deflicker.steps import DeflickerResult, remove_flicker
+from tempcons.tools.deflicker.steps import DeflickerResult, remove_flicker, with_alpha
 from tempcons.video.clip import ClipConfig, find_source
-from tempcons.video.depth import restore_depth
+from tempcons.video.depth import edit_layers, restore_depth
 from tempcons.video.labels import with_label
 from tempcons.video.output import RenderConfig, choose_format
 from tempcons.video.source_checks import refuse_arrays
-from tempcons.video.transparency import change_layers, remove_grey
+from tempcons.video.transparency import remove_grey
 from tempcons.video.write import write_video
 
 log = logging.getLogger(__name__)
@@ -31,6 +32,8 @@ TOLERANCE = 1.05  # a result whose warping error is within this factor of the ed
 
 def run(edited: str, original: str | None, folder: Path, settings: SteadySettings) -> tuple[Path, dict[str, float]]:
     """Write the steady video and its report into a folder, in place of an earlier run; return the video and metrics.
+
+    If the solved frames are less steady than the edit's, the video has the edit's.
 
     Raises:
         TempconsError: something the user can fix.
@@ -43,20 +46,28 @@ def run(edited: str, original: str | None, folder: Path, settings: SteadySetting
     for output in (folder.parent, settings.cache):
         check_folder(output)
     with claim_folder(folder, [Path(path).expanduser() for path in inputs]) as claim:
-        claim.reserve(*STEADY, *SUMMARY, f"{PREVIEWS}/**", *(["layer.mov"] if settings.render.layer else []))
+        claim.reserve(*STEADY, *SUMMARY, *(["layer.mov"] if settings.render.layer else []))
         result = remove_flicker(edited, original, settings)
-        video = _write_videos(folder, result, settings.render)
-        claim.remove_earlier_run()
         manifest = {"edited": edited, "original": original, "strength": settings.strength}
-        with all_or_nothing(folder):
-            metrics = write_report(folder, result, manifest)
+        with all_or_nothing(claim.staging):
+            metrics = write_report(claim.staging, result, manifest)
+            if (ratio := _error_ratio(metrics)) > TOLERANCE:
+                log.warning("steady: the frames stay as they are; the solved ones flicker %.2f times as much", ratio)
+                result = replace(result, frames=with_alpha(result.edit))
+                metrics = write_report(claim.staging, result, manifest | {"strength": 0.0})
+            video = folder / _write_videos(claim.staging, result, settings.render).name
     point_latest(folder, settings.root)
     print_table("full frames", {TITLES[name]: row for name, row in metrics.items()}, COLUMNS, TITLES["edited"])
+    return video, {name: value for name, value in metrics["steady"].items() if value is not None}
+
+
+def _error_ratio(metrics: dict[str, Metrics]) -> float:
+    """Return the result's warping error between neighbours relative to the edit's; 1 if it can't be measured."""
     before = metrics["edited"]["e_guided_1"]
     after = metrics["steady"]["e_guided_1"]
-    if before is not None and after is not None and after > TOLERANCE * before:
-        log.warning("steady: the result is less steady than the edit; keep the edit, or try a lower strength")
-    return video, {name: value for name, value in metrics["steady"].items() if value is not None}
+    if before is None or after is None or before == after:
+        return 1.0
+    return after / before if before else math.inf
 
 
 def _write_videos(folder: Path, result: DeflickerResult, render: RenderConfig) -> Path:
@@ -71,7 +82,10 @@ def _write_videos(folder: Path, result: DeflickerResult, render: RenderConfig) -
 
     data_map = result.data_map
     solved = colours("writing the video")
-    frames = data_map.restored(solved, deep) if data_map else restore_depth(solved, edit, deep, alpha=False)
+    if data_map:
+        frames = data_map.restored(solved, deep)
+    else:
+        frames = restore_depth(solved, edit, deep, alpha=False, colour=settings.colour)
     if edit.has_alpha:
         frames = (remove_grey(frame, result.frames[position][..., 3]) for position, frame in enumerate(frames))
     video = write_video(folder / f"steady.{suffix}", frames, settings)
@@ -81,6 +95,6 @@ def _write_videos(folder: Path, result: DeflickerResult, render: RenderConfig) -
         if data_map:
             before = data_map.clip
             after = data_map.restored(after, deep=False)
-        layers = change_layers(before.frames.stream(), after)
+        layers = edit_layers(after, before, settings.colour)
         write_video(folder / "layer.mov", layers, replace(settings, lossless=False, source=None))
     return video

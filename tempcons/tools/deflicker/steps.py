@@ -105,7 +105,7 @@ def remove_flicker(edited: str, original: str | None, settings: SteadySettings) 
             folder = cache.get(f"steady_{stage}", {stage: key, "size": size}, write)
         return Stored.open(folder, has_alpha)
 
-    large = _with_alpha(edit)
+    large = with_alpha(edit)
     keys = {"edit": [*_content(edit), data_map and data_map.coding]}
     small_edit = store_small("edit", keys["edit"], (resized(large[t], size) for t in range(count)), edit.has_alpha)
     small_colours = rgb_frames(small_edit) if edit.has_alpha else small_edit.file
@@ -119,7 +119,8 @@ def remove_flicker(edited: str, original: str | None, settings: SteadySettings) 
         is_enlarged = paired.placement.enlarges(source.frames.size, edit.frames.size)
         small_original = stored.file
         videos = Videos(large, small_edit, stored if paired.has_all_motion else None, is_enlarged)
-    written = replace(video_settings(edit, paired, settings.render.keep_location), comment=COMMENT)
+    keeps_colour = settings.render.keep_depth and not data_map
+    written = replace(video_settings(edit, paired, settings.render.keep_location, keeps_colour), comment=COMMENT)
 
     def solve(folder: Path) -> dict[str, Any]:
         plan = make_plan(videos, small_colours, small_original)
@@ -147,7 +148,7 @@ def _content(clip: Clip) -> list[Any]:
     return [[hash_file(path) for path in files], clip.frame_ids]
 
 
-def _with_alpha(clip: Clip) -> FrameSequence:
+def with_alpha(clip: Clip) -> FrameSequence:
     """Return the frames of a clip as the solver takes them."""
     if not clip.has_alpha:
         return LazyFrames(len(clip.frames), clip.frames.take)

@@ -10,7 +10,7 @@ from small_family import small_clip, small_family
 from template_face import geometry_of
 from tiny_family import FACE
 
-from tempcons.run.planning.plan import plan_layers
+from tempcons.run.planning.plan import plan_layers, without_idle_removals
 
 pytestmark = pytest.mark.slow
 
@@ -50,6 +50,25 @@ def test_a_stack_composes_the_layers_of_its_edits(stack, layers):
 )
 def test_a_replacement_spares_what_its_prompt_does_not_name(text, protected_region):
     assert [layer.spec.protected_region for layer in planned("edit=words", f"edit.target={text}")] == [protected_region]
+
+
+@pytest.mark.parametrize(
+    ("settings", "has_glasses", "strengths"),
+    [
+        (["edit=glasses_off"], False, [0]),
+        (["edit=glasses_off"], True, [1]),
+        (["edit=glasses_off", "edit.force=true"], False, [1]),
+        (["edit=glasses_off", "edit.strength=-1"], False, [-1]),
+        (["edit=stack", "edit.stack=[smile,beard_off]", "edit.strength=0.5"], False, [0.5, 0]),
+        (["edit=stack", "edit.stack=[smile,beard_off]", "edit.force=true"], False, [1, 1]),
+    ],
+)
+def test_an_edit_with_nothing_to_take_off_is_left_out(settings, has_glasses, strengths, caplog):
+    aligned = small_clip(small_family())[1]
+    aligned = replace(aligned, landmarks=np.stack([FACE] * len(aligned.frame_ids)))
+    edit = without_idle_removals(parsed(*settings).edit, geometry_of(aligned, worn=(has_glasses, False, False)))
+    assert [part.strength for part in edit.parts] == strengths
+    assert ("edit.force=true" in caplog.text) == (0 in strengths)
 
 
 def test_worn_glasses_are_removed_before_new_ones_are_added():

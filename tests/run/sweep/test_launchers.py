@@ -163,3 +163,21 @@ def test_an_error_that_explains_another_is_kept():
         except KeyError as error:
             raise ValueError("explained") from error
     assert first_cause(raised.value) is raised.value
+
+
+def test_a_worker_chooses_its_card_before_a_job_on_the_cpu_starts_cuda():
+    prepared("joblib")
+    of_second_process = dict(os.environ)
+    for card in "23":
+        os.environ.update(of_second_process)
+        for accelerator in ("cpu", "gpu"):
+            with reserve_gpu(accelerator):
+                assert os.environ["CUDA_VISIBLE_DEVICES"] == card
+
+
+def test_ray_hides_no_card_from_a_job_without_gpus(monkeypatch):
+    utils = pytest.importorskip("ray._private.utils", reason="the extra 'cluster' isn't installed")
+    context = SimpleNamespace(get_accelerator_ids=lambda: {"GPU": []})
+    monkeypatch.setattr("ray.get_runtime_context", lambda: context)
+    utils.set_visible_accelerator_ids()
+    assert os.environ["CUDA_VISIBLE_DEVICES"] == "2,3,5,7"

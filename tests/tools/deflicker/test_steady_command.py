@@ -154,10 +154,13 @@ def test_each_strength_has_its_own_result(tmp_path, output):
     assert half == pytest.approx(0.5 * flicker(EDITED), rel=0.2)
 
 
-def test_a_result_that_is_less_steady_gives_a_warning(tmp_path, output, monkeypatch, caplog):
+def test_a_result_that_is_less_steady_gives_way_to_the_input(tmp_path, output, monkeypatch, caplog):
     monkeypatch.setattr(SceneSolver, "frames", lambda _, start: EDITED[start:].astype(np.float32))
-    tempcons.steady(encode(tmp_path / "edited.mp4", ORIGINAL), *output)
-    assert "the result is less steady than the edit" in caplog.text
+    edited = encode(tmp_path / "edited.mp4", ORIGINAL)
+    result = tempcons.steady(edited, "render.lossless=true", *output)
+    assert "the frames stay as they are" in caplog.text
+    np.testing.assert_array_equal(read_all(result.video), read_all(edited))
+    assert result.metrics["sharpness"] == 1
 
 
 def test_a_matte_is_kept_and_steadied(tmp_path, output):
