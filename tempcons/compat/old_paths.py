@@ -234,7 +234,7 @@ RELOCATED = (
     ("editing.editors", "studio.example_styles.editor", "ExampleStyle"),
     ("editing.editors", "studio.prompts.editor", "Prompt"),
     ("faces.tracking.head_tracking", "faces.mesh_detection", "HeadImage detect_mesh find_mesh"),
-    ("run.metrics.table", "run.metrics.columns", "columns_of write_per_frame"),
+    ("run.metrics.table", "run.metrics.columns", "columns_of"),
     ("run.preflight", "networks.device", "explain_memory"),
     ("run.sweep.names", "base.settings.hydra_internals", "expand_jobs"),
     ("run.sweep.results", "run.sweep.selection", "planned_jobs"),

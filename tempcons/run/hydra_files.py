@@ -31,11 +31,12 @@ def files_of_single_run(config: DictConfig, folder: Path) -> Iterator[None]:
             yield
         return
     with claim_folder(folder, named_inputs(config)) as claim, _unopened_log(folder) as handler:
-        claim.reserve(*SETTINGS)
-        if handler:
-            claim.reserve(LOG)
+        if handler and not _hydra_has_saved():
             handler.baseFilename = str(claim.staging / LOG)
-        save_run(claim.staging, config, _overrides(), HydraConfig.get())
+            claim.reserve(LOG)
+        if not _hydra_has_saved():
+            claim.reserve(*SETTINGS)
+            save_run(claim.staging, config, _overrides(), HydraConfig.get())
         yield
 
 
@@ -46,12 +47,18 @@ def files_of_job(config: DictConfig, folder: Path) -> Iterator[None]:
         if handler:
             move_others_aside(folder, LOG)
         try:
-            for name, text in settings_files(config, _overrides(), HydraConfig.get()).items():
+            texts = {} if _hydra_has_saved() else settings_files(config, _overrides(), HydraConfig.get())
+            for name, text in texts.items():
                 write_own(folder, name, text.encode(), makes_room=True)
             yield
         finally:
             if handler:
                 FileRecord(folder, LOG).write({LOG: fingerprint(folder, LOG)})
+
+
+def _hydra_has_saved() -> bool:
+    """Return whether the user has told Hydra to write its files itself, as its callback for pickles needs."""
+    return HydraConfig.get().output_subdir == "config"
 
 
 def _overrides() -> Any:

@@ -79,7 +79,7 @@ def test_the_printed_settings_are_those_of_the_default_edits_layer(run):
 
 
 def test_a_pickled_job_is_run_again(run):
-    assert run(f"seed=4 hydra.run.dir=first {PICKLES}").code == 0
+    assert run(f"seed=4 hydra.run.dir=first hydra.output_subdir=config {PICKLES}").code == 0
     with pytest.warns(UserWarning, match="Experimental rerun"):
         again = run("--experimental-rerun first/config/config.pickle")
     assert again.code == 0

@@ -6,6 +6,7 @@ import pytest
 from brushes import shared_clip
 from PIL import ExifTags, Image
 from test_companions import CHAPTERS, FRAMES, TAGS, TEXTS, annotated_video, read_subtitles
+from videos import encode
 
 from tempcons.video.location import has_position
 from tempcons.video.photo import read_metadata, write_photo
@@ -58,7 +59,23 @@ def test_the_track_of_a_drone_is_left_out(tmp_path):
 
 
 @pytest.mark.slow
-def test_a_data_track_and_xmp_are_left_out(tmp_path):
+def test_a_data_track_is_left_out(tmp_path):
+    source = tmp_path / "camera.ts"
+    with av.open(encode(tmp_path / "plain.ts", FRAMES)) as plain, av.open(source, "w") as container:
+        track = container.add_stream_from_template(plain.streams.video[0])
+        telemetry = av.Packet(POSITIONS[2].encode())
+        telemetry.stream = container.add_data_stream("bin_data")
+        telemetry.pts = telemetry.dts = 0
+        container.mux(telemetry)
+        for packet in filter(lambda packet: packet.size, plain.demux(video=0)):
+            packet.stream = track
+            container.mux(packet)
+    assert b"latitude" in source.read_bytes()
+    assert b"latitude" not in rewritten(source, tmp_path / "out.mp4").read_bytes()
+
+
+@pytest.mark.slow
+def test_an_attached_track_and_xmp_are_left_out(tmp_path):
     source = tmp_path / "camera.mkv"
     with av.open(annotated_video(tmp_path / "plain.mp4", "mov_text")) as plain, av.open(source, "w") as container:
         container.metadata["xmp"] = POSITIONS[-1]

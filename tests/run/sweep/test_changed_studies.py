@@ -289,7 +289,7 @@ def change_study(chance):
     clips = sorted(Path("clips").iterdir())
     clip = chance.choice(clips)
     new = Path("clips", f"{chance.randrange(10**6)}.mp4")
-    job = chance.choice(sorted(Path(FOLDER).glob("*/"), key=lambda job: (job / "launches.json").read_bytes()))
+    job = chance.choice(sorted(Path(FOLDER).glob("[!.]*/"), key=lambda job: (job / "launches.json").read_bytes()))
     lost = chance.choice(["metrics.json", "record.json", "status.json"])
     content = str(chance.uniform(1, 9))
 
