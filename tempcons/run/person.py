@@ -173,7 +173,8 @@ def edit_person(
     Raises:
         TempconsError: the edit can't be applied to this face.
     """
-    plan = plan_layers(edit, stitch, person.probe)
+    is_idle = not any(part.strength for part in edit.parts)  # the phases would change the face all the same
+    plan = [] if is_idle else plan_layers(edit, stitch, person.probe)
     fade_out = person.reconstruction.fade_out(person.clip.fps) if person.reconstruction else None
     layers = list[ClipLayer]()
     references = []

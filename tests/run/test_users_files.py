@@ -6,14 +6,17 @@ import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
+import numpy as np
 import pytest
 from command_line import exit_code, train
 from lab import write
 from sweeps import write_job, write_sweep
 from tiny_assets import random_weights
 from tiny_family import face_clip
+from videos import read_all
 
 from tempcons.commands import metrics, sweep
+from tempcons.faces.geometry import Geometry
 from tempcons.run.sweep.folders import sweeps_and_runs
 from tempcons.video.clip_sets import clips_in_set
 
@@ -107,6 +110,13 @@ def test_a_sweep_into_the_users_folders_moves_their_files_aside(run, tmp_path):
     assert (tmp_path / "0/notes.txt").exists()
     assert not list(tmp_path.rglob("earlier_*"))
     assert "already finished" in (tmp_path / "0/train.log").read_text(encoding="utf-8")
+
+
+def test_an_edit_that_finds_nothing_to_take_off_delivers_the_sources_frames(run, home, tmp_path, monkeypatch):
+    monkeypatch.setattr(Geometry, "wears", lambda *_: False)
+    ended = run("edit=glasses_off", "phase=full", "render.lossless=true", "clip.reader=pyav")
+    assert "edit.force=true" in ended.out + ended.err
+    np.testing.assert_array_equal(read_all(tmp_path / "full.mp4"), read_all(home / "talk.mp4"))
 
 
 def test_a_long_name_of_a_sweep_is_named_as_the_cause(run, tmp_path):

@@ -51,7 +51,7 @@ def deliver(edits: Sequence[PersonResult], job: Job) -> dict[str, Path]:
             with opencv_in_one_thread():
                 files = write_edited(targets, job.clip, edit, config.render, title, config.draft)
     files = job.claim.publish(files)
-    if (extended := extension.load()) is not None:
+    if first.composite.layers and (extended := extension.load()) is not None:
         weights = provenance(config, job.clip, job.context)["weights"]
         layers = extended.save_layers(job.claim.staging, config.edit.name, first.reusable_layers(), weights)
         files |= job.claim.publish(layers)

@@ -67,7 +67,8 @@ def apply_edit(
         edited = direct_edit(person, config.edit, indices, replace(config, phase="direct"), context)
         references = PhaseResults(edited, {})
     elif references is None:
-        log.info("edit: %s needs no generator; tempcons apply is faster still", config.edit.name)
+        if result.composite.layers:
+            log.info("edit: %s needs no generator; tempcons apply is faster still", config.edit.name)
         references = composited_references(person, result.clip, context)
     return PersonResult(config, person, references, result)
 
