@@ -31,11 +31,10 @@ def files_of_single_run(config: DictConfig, folder: Path) -> Iterator[None]:
             yield
         return
     with claim_folder(folder, named_inputs(config)) as claim, _unopened_log(folder) as handler:
-        if handler and not _hydra_has_saved():
-            handler.baseFilename = str(claim.staging / LOG)
-            claim.reserve(LOG)
         if not _hydra_has_saved():
-            claim.reserve(*SETTINGS)
+            claim.reserve(*SETTINGS, LOG)
+            if handler:
+                handler.baseFilename = str(claim.staging / LOG)
             save_run(claim.staging, config, _overrides(), HydraConfig.get())
         yield
 

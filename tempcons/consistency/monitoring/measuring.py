@@ -12,7 +12,7 @@ from tempcons.base.runtime.progress import track
 from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.metrics.common_pairs import describe_left_out
 from tempcons.consistency.metrics.evaluate import Evaluator, VideoMetrics, blank_frames, on_common_pairs
-from tempcons.consistency.monitoring.validation import ValidationPairs
+from tempcons.consistency.monitoring.validation import DETAILED_PAIRS, PAIRS, ValidationPairs
 from tempcons.consistency.stage_names import SOURCE
 from tempcons.errors import id_ranges
 from tempcons.networks.phase_networks import PhaseNetworks
@@ -39,6 +39,7 @@ class Measurements:
         self.frame_ids = video.frame_ids[positions].tolist()
         self.device = networks.device
         self._measure = measure
+        self._pairs = DETAILED_PAIRS if video.keeps_motion else PAIRS
         direct = video.frames.select(positions)
         self.evaluator = Evaluator(
             direct=direct,
@@ -84,7 +85,7 @@ class Measurements:
     @cached_property
     def validation(self) -> ValidationPairs:
         """The pairs that both phases are validated on."""
-        return ValidationPairs(self.evaluator, self.direct, self.positions)
+        return ValidationPairs(self.evaluator, self.direct, self.positions, self._pairs)
 
     def validate(self, frames: Frames) -> dict[str, float]:
         """Return the validation metrics of a rendered video, given all of its frames."""

@@ -17,6 +17,8 @@ from tempcons.networks.training.settings import steps_for
 MONITORED = (*VALIDATION_KEYS, *VALIDATED)  # the keys by which callbacks can monitor the validation
 # The number of pairs for 32 frames. It grows as the default budget's steps do, so it costs the same fraction of a run.
 PAIRS, GROWTH = 7.5, 0.4
+# Frames with their own detail gain alike in all pairs, so half as many give a better estimate than other frames get.
+DETAILED_PAIRS = PAIRS / 2
 ALL_UP_TO = 16  # frames; a few pairs of a short clip can be off by a third, and all its pairs cost little
 
 
@@ -27,6 +29,7 @@ class ValidationPairs:
         table: the evaluator of the final table.
         direct: what it has measured of the direct edit.
         measured: the positions in the video of the table's frames.
+        pairs: how many to sample of a clip of 32 frames.
 
     Attributes:
         positions: (N,) of the sampled frames in the video.
@@ -35,7 +38,7 @@ class ValidationPairs:
         start: the direct edit's metrics, at which the curves start.
     """
 
-    def __init__(self, table: Evaluator, direct: VideoMetrics, measured: np.ndarray) -> None:
+    def __init__(self, table: Evaluator, direct: VideoMetrics, measured: np.ndarray, pairs: float = PAIRS) -> None:
         self.direct = direct
         self.errors = ERRORS if table.source is not None else ERRORS[:1]
         candidates = np.array([first for first, _ in table.neighbours] or [0])
@@ -43,7 +46,7 @@ class ValidationPairs:
         # The root gives calm pairs a chance too, since a phase may add an error where there was none.
         sizes = np.sqrt((errors / errors.sum(1, keepdims=True)).sum(0))
         length = len(table.direct)
-        count = length if length <= ALL_UP_TO else steps_for(length, PAIRS, GROWTH)
+        count = length if length <= ALL_UP_TO else steps_for(length, pairs, GROWTH)
         chosen, weights = systematic_sample(sizes, count)
         firsts = candidates[chosen]
         self.indices = np.union1d(firsts, firsts + bool(table.neighbours))

@@ -83,7 +83,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         key = layer.spec.kind, layer.spec.removes_glasses, astuple(layer.spec.surface), repr(layer.spec.ready)
         compatible.setdefault(key, []).append(layer)
     merged = [_merge_layers(group, edit) for group in compatible.values()]
-    return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0: an empty layer that changes nothing
+    return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0
 
 
 def without_idle_removals(edit: EditConfig, geometry: Geometry) -> EditConfig:
