@@ -136,6 +136,7 @@ WITHOUT_CASE = {
     "no stage reads them": "logger output sweep dry_run render.layer render.keep_depth render.keep_location",
     "they are labels": "trainer.name family.name edit.name edit.description",
     "they reach a run only as values of other settings": "budget domain family.calibration family.inversion people",
+    "it reaches the stages only as edit.strength, and tests/run/planning/test_plan.py has its case": "edit.force",
     "they choose hardware, which changes only the rounding": "trainer.accelerator trainer.num_threads trainer.workers",
     "the tiny networks offer no other value": "family.generator family.size family.flow.weights metrics.identity",
     "it needs the real generator, and tests/editing/inversion/test_frame_detail.py has its case": "inversion.detail",
