@@ -175,6 +175,7 @@ def test_a_worker_chooses_its_card_before_a_job_on_the_cpu_starts_cuda():
                 assert os.environ["CUDA_VISIBLE_DEVICES"] == card
 
 
+@pytest.mark.slow
 def test_ray_hides_no_card_from_a_job_without_gpus(monkeypatch):
     utils = pytest.importorskip("ray._private.utils", reason="the extra 'cluster' isn't installed")
     context = SimpleNamespace(get_accelerator_ids=lambda: {"GPU": []})
