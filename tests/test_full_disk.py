@@ -27,14 +27,14 @@ RUN = "clip.path=talk.mp4 align.landmarks_path=points.npy inversion=encoder phas
                 "tempcons.tools.deflicker.steps.write_frames": [],
                 "tempcons.tools.deflicker.steps.make_plan": [],
                 "tempcons.tools.deflicker.run.write_video": [],
-                "tempcons.tools.deflicker.run.write_report": ["steady.mp4"],
+                "tempcons.tools.deflicker.run.write_report": [],
             },
             id="steady",
         ),
         pytest.param(
             f"{RUN} edit=nada_sketch logger=csv flow=dis metrics.every_epochs=0",
             {
-                "tempcons.consistency.training.fit": ["train.log"],
+                "tempcons.consistency.training.fit": [],  # there is no room for the record of a log
                 "tempcons.run.report.report.render_run": ["full.mp4", "train.log"],
             },
             id="run",

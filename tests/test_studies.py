@@ -147,7 +147,7 @@ def test_a_tuned_generator_edits_other_frames(command, file, tmp_path):
 
 
 def test_a_result_gives_its_codes(command):
-    assert f"add family.generator={RESULT}" in command(f"codes=pti phase=direct {QUIET}")
+    assert f"add family.generator={RESULT}" in command(f"codes=pti phase=direct {QUIET}", code=1)
     printed = command(f"codes={RESULT} family.generator={RESULT} phase=direct hydra.run.dir=again {QUIET}")
     assert "warning: codes" not in printed
     torch.testing.assert_close(tempcons.load("again").frames, tempcons.load("pti").frames)

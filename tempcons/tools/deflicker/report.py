@@ -40,8 +40,7 @@ def write_report(folder: Path, result: DeflickerResult, inputs: Mapping[str, Any
     """
     size = result.edit.frames.size
     count = min(len(result.frames), SLICE_FRAMES)
-    videos = {} if result.original is None else {"original": result.original.frames(size)}
-    videos |= {"edited": result.edit.frames.stream(), "steady": result.stream()}
+    videos = _streams(result)
     pairs = {name: _sample_pairs(result.scenes, count, gap) for name, gap in GAPS.items()}
     sampled = {position for sample in pairs.values() for pair in sample for position in pair}
     copies = folder / PREVIEWS
@@ -66,6 +65,30 @@ def write_report(folder: Path, result: DeflickerResult, inputs: Mapping[str, Any
     (folder / "report.html").write_text(page, encoding="utf-8")
     shutil.rmtree(copies)  # the page has embedded these videos
     return metrics
+
+
+def errors_of_all_neighbours(result: DeflickerResult) -> tuple[float, float]:
+    """Return the sums of ``e_guided_1`` over the whole edit and the whole result. A sample can miss a single jump."""
+    videos = _streams(result)
+    count = len(result.frames)
+    samples = {name: Sample(set(range(count))) for name in videos}
+    watched = zip(*(samples[name].watch(frames) for name, frames in videos.items()), strict=False)
+    starts = {scene.start for scene in result.scenes}
+    edited = steady = 0.0
+    for position, _ in enumerate(track(watched, "measuring all frames", count)):
+        if position not in starts:
+            pair = {"error": [(position - 1, position)]}
+            metrics = measure(samples, pair, follows_original=result.small.small_source is not None)
+            edited += metrics["edited"]["error"] or 0
+            steady += metrics["steady"]["error"] or 0
+        for sample in samples.values():
+            sample.frames.pop(position - 1, None)
+    return edited, steady
+
+
+def _streams(result: DeflickerResult) -> dict[str, Iterable[np.ndarray]]:
+    videos = {} if result.original is None else {"original": result.original.frames(result.edit.frames.size)}
+    return {**videos, "edited": result.edit.frames.stream(), "steady": result.stream()}
 
 
 def _sample_pairs(scenes: Iterable[range], count: int, gap: int) -> list[Pair]:

@@ -1,7 +1,6 @@
 """Deflicker a video that any tool has edited; write the result and a report that compares it with its inputs."""
 
 import logging
-import math
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -14,7 +13,7 @@ from tempcons.base.runtime.new_files import all_or_nothing, check_folder
 from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.run_files import STEADY, SUMMARY
 from tempcons.run.metrics.table import print_table
-from tempcons.tools.deflicker.report import COLUMNS, TITLES, Metrics, write_report
+from tempcons.tools.deflicker.report import COLUMNS, TITLES, errors_of_all_neighbours, write_report
 from tempcons.tools.deflicker.settings import SteadySettings
 from tempcons.tools.deflicker.steps import DeflickerResult, remove_flicker, with_alpha
 from tempcons.video.clip import ClipConfig, find_source
@@ -51,8 +50,9 @@ def run(edited: str, original: str | None, folder: Path, settings: SteadySetting
         manifest = {"edited": edited, "original": original, "strength": settings.strength}
         with all_or_nothing(claim.staging):
             metrics = write_report(claim.staging, result, manifest)
-            if (ratio := _error_ratio(metrics)) > TOLERANCE:
-                log.warning("steady: the frames stay as they are; the solved ones flicker %.2f times as much", ratio)
+            sampled = metrics["edited"]["e_guided_1"], metrics["steady"]["e_guided_1"]
+            if _is_worse(*sampled) and _is_worse(*errors_of_all_neighbours(result)):
+                log.warning("steady: the frames stay as they are, because the solved ones are less steady")
                 result = replace(result, frames=with_alpha(result.edit))
                 metrics = write_report(claim.staging, result, manifest | {"strength": 0.0})
             video = folder / _write_videos(claim.staging, result, settings.render).name
@@ -61,13 +61,8 @@ def run(edited: str, original: str | None, folder: Path, settings: SteadySetting
     return video, {name: value for name, value in metrics["steady"].items() if value is not None}
 
 
-def _error_ratio(metrics: dict[str, Metrics]) -> float:
-    """Return the result's warping error between neighbours relative to the edit's; 1 if it can't be measured."""
-    before = metrics["edited"]["e_guided_1"]
-    after = metrics["steady"]["e_guided_1"]
-    if before is None or after is None or before == after:
-        return 1.0
-    return after / before if before else math.inf
+def _is_worse(before: float | None, after: float | None) -> bool:
+    return before is not None and after is not None and after > TOLERANCE * before
 
 
 def _write_videos(folder: Path, result: DeflickerResult, render: RenderConfig) -> Path:

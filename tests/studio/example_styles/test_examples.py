@@ -206,6 +206,8 @@ def test_a_run_shows_its_targets_before_it_trains(photos, tmp_path, monkeypatch,
         pass
 
     def fit(*_, **__):
+        (shown,) = (tmp_path / "out").rglob(TARGETS_FILE)
+        assert str(shown) in caplog.text
         raise TrainingStartedError
 
     caplog.set_level(logging.INFO, "tempcons")
@@ -217,4 +219,3 @@ def test_a_run_shows_its_targets_before_it_trains(photos, tmp_path, monkeypatch,
         tempcons.edit(photo, "examples", "inversion=encoder", *settings)
     (sheet,) = (tmp_path / "out").rglob(TARGETS_FILE)
     assert Image.open(sheet).size == (2 * TILE_PX, 3 * TILE_PX)
-    assert str(sheet) in caplog.text
