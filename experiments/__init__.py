@@ -2,9 +2,3 @@
 
 README.md describes the folders.
 """
-
-import sys
-
-from experiments.old_names import OldNameFinder
-
-sys.meta_path.append(OldNameFinder())

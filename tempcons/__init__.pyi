@@ -1,6 +1,5 @@
 # The public names. Type checkers read this file, and so does lazy_loader when the package is imported.
 
-from . import api as api, errors as errors  # not public, but code from before 1.0 uses them without an import
 from .api import (
     Result as Result,
     compose as compose,

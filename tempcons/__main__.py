@@ -4,11 +4,11 @@ import io
 import logging
 import os
 import sys
+from importlib import import_module
 
 from tempcons import commands
 from tempcons.base.runtime.exit_codes import exit_on_error
 from tempcons.base.runtime.pipes import tolerate_closed_pipes
-from tempcons.base.settings.help import help_text
 
 
 def main() -> None:
@@ -21,14 +21,10 @@ def main() -> None:
     # The matrices of these commands are small, and OpenBLAS's idle threads spin.
     if arguments[:1] in (["apply"], ["paint"], ["steady"]):
         os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+    modules = commands.names()
+    name, *arguments = arguments if arguments and arguments[0] in modules else ["train", *arguments]
     with exit_on_error():
-        if arguments in (["--help"], ["-h"]):
-            print(help_text(), end="")
-            sys.exit(0)
-        if arguments and arguments[0] in commands.names():
-            commands.run(arguments[0], arguments[1:])
-        else:
-            commands.run("train", arguments)
+        import_module(modules[name]).main(arguments)
 
 
 if __name__ == "__main__":

@@ -26,7 +26,7 @@ from wandb_files import read_run
 
 import tempcons
 from tempcons.errors import TempconsError
-from tempcons.run.sweep.repeat import repeat_arguments
+from tempcons.run.saved.repeat import repeat_arguments
 
 pytestmark = pytest.mark.slow
 

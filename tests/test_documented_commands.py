@@ -21,10 +21,10 @@ from tempcons import commands
 from tempcons.base.settings.cli import compose_overrides
 from tempcons.base.settings.folders import CONF, folders_in
 from tempcons.base.settings.hydra_internals import expand_jobs
+from tempcons.base.settings.swept import sweep_arguments
 from tempcons.networks.weights import registry
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.sweep import job
-from tempcons.run.sweep.names import sweep_arguments
 
 pytestmark = pytest.mark.filterwarnings(r"ignore:\s*'hydra/launcher/")  # as run/sweep/names.py does
 

@@ -17,7 +17,6 @@ from experiments.figures.measure import Measurement
 from experiments.figures.pages import fill_pages
 from experiments.figures.raw import RAW, describe_machine, measured_commit
 from experiments.folders import ROOT
-from experiments.old_names import FORMER_TABLES
 from experiments.table import Options
 from tempcons.base.settings.cli import report_errors
 from tempcons.errors import ConfigError, near_names
@@ -35,7 +34,6 @@ def main() -> None:
     parser.add_argument("--out", type=Path, default=Path("outputs/figures"), help="default outputs/figures")
     parser.add_argument("--against", metavar="COMMIT", help="also time this commit's runs; see the logs in runs/")
     arguments = parser.parse_intermixed_args()
-    arguments.tables = [current for name in arguments.tables for current in FORMER_TABLES.get(name, [name])]
     for name in arguments.tables:
         if name not in TABLES:
             raise ConfigError("figures", f"no table {name!r}", near_names(name, TABLES))

@@ -8,12 +8,12 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
+import cv2
 from filelock import FileLock
 
 from experiments.figures.raw import read_rows, save_job
 from experiments.folders import ROOT
 from experiments.table import Job, Options, Table
-from tempcons.base.runtime.cpu_quota import available_cpus
 from tempcons.errors import InputError
 
 LOG = "log.txt"
@@ -41,7 +41,7 @@ class Measurement:
         for table, job in jobs:
             job.commands(self.out / table / job.name)  # finds its clips
         failed: list[Path] = []
-        for is_timed, workers in (False, min(MAX_WORKERS, available_cpus())), (True, 1):
+        for is_timed, workers in (False, min(MAX_WORKERS, cv2.getNumberOfCPUs())), (True, 1):
             pool = ThreadPoolExecutor(workers)
             try:
                 logs = pool.map(lambda pair: self.run(*pair), (pair for pair in jobs if pair[1].is_timed == is_timed))

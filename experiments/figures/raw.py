@@ -6,11 +6,11 @@ import subprocess
 from collections.abc import Iterable
 from pathlib import Path
 
+import cv2
 import pandas as pd
 
 from experiments.table import ORIGIN, Row
 from tempcons.api import compose
-from tempcons.base.runtime.cpu_quota import available_cpus
 from tempcons.errors import InputError
 
 RAW = Path(__file__).with_name("raw")
@@ -55,4 +55,4 @@ def describe_machine() -> str:
     named = re.search(r"model name\s*: (.+)", info.read_text(encoding="utf-8")) if info.exists() else None
     processor = named[1] if named else platform.machine()
     gpu = "a GPU" if trainer.uses_gpu else "no GPU"
-    return f"{available_cpus()} cores ({processor}) and {gpu} in {trainer.used_precision}"
+    return f"{cv2.getNumberOfCPUs()} cores ({processor}) and {gpu} in {trainer.used_precision}"

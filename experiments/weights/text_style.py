@@ -14,7 +14,6 @@ The first command trains as edit=nada_text does. The second follows the recipe o
 
 import argparse
 import logging
-import sys
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -26,7 +25,6 @@ from safetensors.torch import load_file, save_file
 from torch import Tensor
 from torch.utils.data import DataLoader, TensorDataset
 
-from experiments.old_names import IMPLIED_ARGUMENTS
 from experiments.weights.generated_faces import LICENCE
 from experiments.weights.own_colours import OwnColoursTraining
 from experiments.weights.painted_blinks import PaintedBlinkTraining, with_closed_lids
@@ -246,7 +244,7 @@ def main() -> None:
     parser.add_argument("settings", nargs="*", help="as for train.py edit=nada_text")
     parser.add_argument("--style", choices=RECIPES, help="the bundled style whose recipe is followed")
     parser.add_argument("--real", type=Path, help="folder with the clip and the portraits of real people")
-    args = parser.parse_intermixed_args(IMPLIED_ARGUMENTS.get(__spec__.name, []) + sys.argv[1:])
+    args = parser.parse_intermixed_args()
     if args.real and not args.style:
         parser.error("--real needs --style")
     logging.basicConfig(level=logging.INFO, format="%(message)s")

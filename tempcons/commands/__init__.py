@@ -3,10 +3,7 @@
 import argparse
 import logging
 import pkgutil
-from collections.abc import Sequence
-from importlib import import_module
 
-from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.settings.folders import PACKAGE
 
 PACKAGES = "tempcons.commands", "tempcons.studio.commands"
@@ -16,17 +13,6 @@ def names() -> dict[str, str]:
     """Return the module of each subcommand by its name, without importing it, which is slow for some."""
     folders = {package: str(PACKAGE.joinpath(*package.split(".")[1:])) for package in PACKAGES}
     return {m.name: f"{package}.{m.name}" for package in PACKAGES for m in pkgutil.iter_modules([folders[package]])}
-
-
-def run(name: str, arguments: Sequence[str]) -> None:
-    """Run a subcommand.
-
-    Raises:
-        TempconsError: invalid input or settings.
-    """
-    with uncollected_imports():
-        command = import_module(names()[name])
-    command.main(arguments)
 
 
 def new_parser(name: str, description: str | None) -> argparse.ArgumentParser:

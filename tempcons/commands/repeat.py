@@ -7,7 +7,7 @@ from pathlib import Path
 from tempcons.base.settings.cli import report_errors
 from tempcons.commands import new_parser, train
 from tempcons.run.bundled_targets import ALLOW_FLAG
-from tempcons.run.sweep.repeat import repeat_arguments
+from tempcons.run.saved.repeat import repeat_arguments
 
 DESCRIPTION = """Repeat a run, a job of a sweep or a whole sweep with its saved settings, and any changes.
 

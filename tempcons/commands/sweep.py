@@ -7,7 +7,6 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from tempcons.base.settings import old_names
 from tempcons.base.settings.cli import report_errors
 from tempcons.commands import new_parser
 from tempcons.run.sweep.clips import describe_earlier_clips
@@ -53,8 +52,6 @@ def main(arguments: Sequence[str]) -> None:
     parser.add_argument("--project", help="the dashboard's W&B project; default: WANDB_PROJECT, or tempcons")
     parser.add_argument("--group", metavar="NAME", help="the sweep that the dashboard shows; default: all runs")
     parser.add_argument("--group-by", type=_names, default=[], metavar="A,B", help="group the dashboard, as by clip")
-    if "dashboard" not in arguments[:1]:  # a group may have the name of an old action, such as "pareto"
-        arguments = [old_names.SWEEP.get(argument, argument) for argument in arguments]
     options = parser.parse_intermixed_args(arguments)
     if (options.methods or options.each_clip or options.columns) and options.command != "table":
         parser.error(f"--methods, --each-clip and --columns belong to table; leave them out of {options.command}")

@@ -29,8 +29,8 @@ from tempcons.errors import ConfigError
 from tempcons.run.agent import warn_unless_online
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.hydra_files import files_of_single_run
+from tempcons.run.saved.repeat import resolve_config_folders
 from tempcons.run.sweep.job import name_after_settings, run, run_job
-from tempcons.run.sweep.repeat import resolve_config_folders
 from tempcons.run.sweep.search import Objectives
 
 ROOT_PACKAGE = "_global_"  # Hydra's name for the whole configuration

@@ -8,7 +8,6 @@ from pathlib import Path
 from tempcons.base.settings.argument import setting_name
 from tempcons.base.settings.cli import compose_overrides, report_errors
 from tempcons.base.settings.hydra_internals import expand_jobs
-from tempcons.base.settings.migration import renew, without_gone
 from tempcons.base.settings.origin import Origin
 from tempcons.commands import log_to_terminal
 from tempcons.errors import WeightsError
@@ -53,7 +52,7 @@ def needed_weights(settings: Sequence[str]) -> list[str]:
     from tempcons.run.config import parse  # slow to import
     from tempcons.run.sweep.grid import experiment_grid
 
-    overrides = expand_arguments(settings)  # only once, as it prints what it has renamed
+    overrides = expand_arguments(settings)  # only once, as it prints how it has read a text
 
     def weights_of(job: Sequence[str]) -> list[str]:
         arguments = [*job, *overrides]
@@ -65,7 +64,7 @@ def needed_weights(settings: Sequence[str]) -> list[str]:
     if not grid:
         return weights_of([])
     names = []
-    for job in expand_jobs(renew(grid)):
+    for job in expand_jobs(grid):
         needed = weights_of(job)
         if reason := "; ".join(filter(None, map(registry.why_unavailable, needed))):
             print(f"left out {' '.join(job)}: {reason}", file=sys.stderr)
@@ -93,8 +92,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
         if options.command == "list":
             list_weights()
         elif options.command == "fetch":
-            names = without_gone(dict.fromkeys(options.names))
-            fetch([*names, *(needed_weights(options.settings) if options.settings else [])])
+            fetch([*options.names, *(needed_weights(options.settings) if options.settings else [])])
         elif options.command == "verify":
             sys.exit(min(1, verify_weights(options.names)))
         else:

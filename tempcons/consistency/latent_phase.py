@@ -35,7 +35,6 @@ class LatentMLPPhase(ConsistencyPhase):
         lpips: perceptual network of the losses.
         recipe: loss weights, optimiser settings and the step size alpha.
         proxy: low-resolution network that replaces the generator during training; None uses the generator.
-        thumbnails: the earlier name of ``proxy``.
         flow_masks: the callback that computes flow and masks. One among your own Trainer's callbacks takes its place.
 
     Example:
@@ -59,13 +58,12 @@ class LatentMLPPhase(ConsistencyPhase):
         lpips: FeatureDistance,
         recipe: Recipe,
         proxy: Thumbnails | None = None,
-        thumbnails: Thumbnails | None = None,
         flow_masks: FlowMaskCallback | None = None,
     ) -> None:
         super().__init__(lpips, recipe, flow_masks)
         self.generator = generator.requires_grad_(False).eval()
         self.mapper = mapper
-        self.proxy = proxy or thumbnails
+        self.proxy = proxy
         self.proxy_cache: dict[int, Tensor] = {}  # the proxy's rendering of the direct edit, by frame id
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:

@@ -7,18 +7,16 @@ It is a safetensors file, so reading it runs no code. Format 2 has these tensors
 - ``codes.varying``: those values, for every frame.
 - ``weights.NAME``: each tensor that differs from the original generator's. A StyleGAN's are in half precision.
 - ``weights.stored_detail``: after ``inversion=joint``, the unedited crops and the network that computes their noise
-  maps (:mod:`tempcons.networks.weights.stored_detail`). Format 1 lacks it, and has fitted maps among the weights.
+  maps (:mod:`tempcons.networks.weights.stored_detail`). Format 1 lacks it, and may have fitted maps and a warp
+  among the weights (:mod:`tempcons.networks.weights.fitted_generator`).
 - ``flows``: (T, 2, 64, 64) in half precision, the warp of the motion step in fractions of the width and height. A
   result without that step lacks it.
 - ``rendering``: for a user's generator, up to 32 x 32 pixels of the first frame, which loading checks. Files from
   before 1.0 may lack it.
 
 The metadata ``tempcons`` are JSON with ``format``, the edit's ``name``, ``frame_ids``, ``metrics``, the name of a
-published ``generator``, a checksum, and these keys:
-
-- ``unchanged``: the sum of absolute values of each unchanged tensor. These sums identify the original generator.
-- ``late_fields``: in some files from before 1.0, the generator warps its own images by ``weights.motion``. This many of
-  those fields form a second warp.
+published ``generator``, a checksum, and ``unchanged``: the sum of absolute values of each unchanged tensor, by which
+the original generator is recognised.
 """
 
 import json
@@ -110,7 +108,6 @@ def write_results(
             "frame_ids": list(map(int, result.frame_ids)),
             "metrics": dict(result.metrics),
             "generator": base,
-            "late_fields": getattr(result.generator, "late_fields", 0),
             "unchanged": {name: float(f"{weight_size(after[name]):.6g}") for name in after if name not in changed},
             "licence": LICENCE,
         }

@@ -4,7 +4,6 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any, Literal
 
 from tempcons.base.settings.components import TARGET, Component
-from tempcons.base.settings.old_names import CHOICES, COUNTS
 from tempcons.base.settings.typed import build_dataclass, convert_value, settings_of
 from tempcons.consistency.edited_video import ALL_LEVELS, Level
 from tempcons.errors import ConfigError, check_number
@@ -192,11 +191,4 @@ RECIPE: tuple[str, ...] = tuple(settings_of(Recipe))  # the names of a recipe's 
 
 def build_recipe(values: dict[str, Any]) -> Recipe:
     """Build a recipe from a run's settings, ignoring those that don't belong to it."""
-    if successor := CHOICES["target_solver"].get(str(values.get("target_solver"))):  # an old name in a user's file
-        values = values | {"target_solver": successor}
-    for name in COUNTS:
-        count = values.get(name)
-        if type(count) is int:
-            check_number(name, count, 0)
-            values = values | {name: count > 0}
     return build_dataclass(Recipe, {name: values[name] for name in RECIPE if name in values}, "")

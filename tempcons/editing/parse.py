@@ -13,8 +13,6 @@ from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import TARGET, Component, components_in, is_component
 from tempcons.base.settings.edit_texts import EditRequest, is_path, requests_in, split_path
 from tempcons.base.settings.folders import make_importable
-from tempcons.base.settings.migration import migrate_edit
-from tempcons.base.settings.old_names import EDITOR_SETTINGS
 from tempcons.base.settings.typed import build_dataclass, settings_of
 from tempcons.editing.config import TIMES, EditConfig, EditSource
 from tempcons.editing.editor import Editor
@@ -24,6 +22,8 @@ from tempcons.video.span import Span
 BUNDLED = Catalogue()
 STACK_FIELDS = settings_of(EditConfig).keys() - {"definition"}
 EDIT_FIELDS = STACK_FIELDS | extension.EDIT_SETTINGS.keys()
+# Settings of the bundled editors. An editor that lacks one doesn't get it, so that a stack or a sweep may mix editors.
+EDITOR_SETTINGS = ("component", "examples", "file", "first_layer", "rows", "steps", "threshold", "training", "weights")
 DEFINITION_FIELDS = settings_of(EditSource).keys() - {"editor"}
 
 
@@ -58,7 +58,6 @@ def parse_stack(stack: Sequence[str], family: str) -> EditConfig:
 
 
 def _parse_single(values: dict[str, Any], family: str, catalogue: Catalogue, where: str) -> EditConfig:
-    values = migrate_edit(values)
     families = [name for name in values if name in (family, *catalogue.names("family"))]
     families += [name for name in values if is_component(values[name]) and TARGET not in values]
     edit_values = {name: value for name, value in values.items() if name in EDIT_FIELDS}

@@ -26,6 +26,7 @@ from tempcons.networks.thumbnail import ThumbnailHead
 from tempcons.networks.weights import layouts, registry
 from tempcons.networks.weights.assets import list_assets, load_asset
 from tempcons.networks.weights.fetch import fetch_packaged
+from tempcons.networks.weights.fitted_generator import adapt_to_format_1
 from tempcons.networks.weights.load import (
     WITH_GENERATOR,
     LoadedGenerator,
@@ -194,6 +195,7 @@ def load_generator_file(path: Path, size: int | None = None, mobile_size: int = 
     with explain_read_errors(path):
         generator = with_stored_detail(loaded.generator, contents.state)
         generator.adopt_buffers(contents.state)
+        adapt_to_format_1(generator, contents.state)
         generator.load_state_dict(contents.state)
     return replace(loaded, generator=generator)
 

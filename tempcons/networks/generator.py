@@ -15,7 +15,6 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 from torch.utils.checkpoint import checkpoint
 
-from tempcons.base.resample import warp_images
 from tempcons.errors import ConfigError, check_shape
 from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, Noise
 
@@ -77,18 +76,13 @@ class FaceGenerator(ImageGenerator):
         input, conv1: the first layers of the synthesis network.
         channels: number of feature channels by resolution in px.
         noises: holds the noise maps.
-        motion: None, except in a loaded result of an earlier release, whose generator warps its own images. Then it
-            holds K flow fields (K, 2, G, G), which are weighted by the last K entries of a frame's code.
-        late_fields: how many of the leading flow fields are applied in a second warp.
         colour_map: None, or an affine map (3, 4) of the images' RGB values, which no training changes.
     """
 
     input: ConstantInput
     conv1: Any
     channels: dict[int, int]
-    motion: Tensor | None
     colour_map: Tensor | None
-    late_fields = 0
 
     def __init__(self, size: int, n_latent: int, style_dim: int, n_mlp: int, z_dim: int | None) -> None:
         super().__init__(size, n_latent, style_dim)
@@ -97,7 +91,6 @@ class FaceGenerator(ImageGenerator):
         widths = [self.z_dim] + [style_dim] * n_mlp
         layers = [EqualLinear(a, b, lr_mul=0.01, activate=True) for a, b in pairwise(widths)]
         self.style = nn.Sequential(PixelNorm(), *layers)
-        self.register_buffer("motion", None)
         self.register_buffer("colour_map", None)
 
     @property
@@ -115,8 +108,7 @@ class FaceGenerator(ImageGenerator):
         """
         check_shape(w, (None, self.n_latent, self.style_dim), "W+ codes")
         images = self.to_image(self._features_from_input(w, self.noises_of(w, noise), self.size), w)
-        images = self.map_colours(images)
-        return self._with_stored_warp(images, w) if noise == "const" else images
+        return self.map_colours(images)
 
     def map_colours(self, images: Tensor) -> Tensor:
         """Apply ``colour_map`` to images (B, 3, H, W), if there is one."""
@@ -125,18 +117,6 @@ class FaceGenerator(ImageGenerator):
         affine = self.colour_map.to(images)
         # Unlike a convolution, a sum keeps full precision under autocast and on a GPU.
         return (affine[:, :3, None, None] * images[:, None]).sum(2) + affine[:, 3, None, None]
-
-    def _with_stored_warp(self, images: Tensor, w: Tensor) -> Tensor:
-        """Warp full images (B, 3, S, S) of codes (B, L, D) by the fields in ``motion``, if there are any."""
-        if self.motion is None:
-            return images
-        weights = w.detach()[:, -1, -len(self.motion) :].float()
-        late = self.late_fields
-        with torch.autocast(w.device.type, enabled=False):
-            images = warp_images(images, torch.tensordot(weights[:, late:], self.motion[late:], dims=1))
-            if late:
-                images = warp_images(images.clamp(-1, 1), torch.tensordot(weights[:, :late], self.motion[:late], 1))
-        return images
 
     @property
     def num_layers(self) -> int:
@@ -153,8 +133,7 @@ class FaceGenerator(ImageGenerator):
 
     def synthesis_from(self, features: Features, w: Tensor) -> Tensor:
         """Render the images of :meth:`synthesis` from intermediate features."""
-        images = self.to_image(self.features(w, self.size, features), w)
-        return self._with_stored_warp(self.map_colours(images), w)
+        return self.map_colours(self.to_image(self.features(w, self.size, features), w))
 
     def _features_from_input(self, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
         return self.run_blocks((self.conv1(self.input(len(w)).to(w.dtype), w[:, 0], noises[0]),), w, noises, size)
@@ -162,7 +141,7 @@ class FaceGenerator(ImageGenerator):
     def noises_of(self, w: Tensor, noise: Noise = "const") -> Sequence[Tensor | None]:
         """Return each noisy layer's noise for codes (B, L, D); see :meth:`synthesis`."""
         if noise == "const":
-            return [noise_at(maps, w[:, -1]) for maps in self.const_noises()]
+            return list(map(per_channel, self.const_noises()))
         return [None] * len(self.convolutions()) if noise == "none" else noise
 
     @abstractmethod
@@ -193,21 +172,20 @@ class FaceGenerator(ImageGenerator):
             self.noises.register_buffer(f"noise_{index}", torch.randn(1, 1, side, side))
 
     def const_noises(self) -> list[Tensor]:
-        """Return each noisy layer's stored noise map: (1, 1, H, W), or per channel as :func:`noise_at` reads it."""
+        """Return each noisy layer's stored noise map: (1, 1, H, W), or (1, H, W, C) with one for each channel."""
         return [getattr(self.noises, f"noise_{index}") for index in range(len(self.convolutions()))]
 
     @property
     def is_fitted_to_clip(self) -> bool:
-        """Whether it has a clip's own noise maps or warp, which suit only that clip's codes."""
-        return self.motion is not None or any(maps.shape[1] > 1 for maps in self.const_noises())
+        """Whether it has a clip's own noise maps, which suit only that clip's codes."""
+        return any(maps.shape[1] > 1 for maps in self.const_noises())
 
     def adopt_buffers(self, state: dict[str, Tensor]) -> None:
-        """Take the noise maps, the warp and the colour map from a state dict. Loading it would refuse their shapes."""
+        """Take the noise maps and the colour map from a state dict. Loading it would refuse their shapes."""
         for name, maps in list(self.noises.named_buffers()):
             setattr(self.noises, name, state.get(f"noises.{name}", maps).float().cpu().clone())
-        for name in "motion", "colour_map":
-            if name in state:
-                setattr(self, name, state[name].float().cpu().clone())
+        if "colour_map" in state:
+            self.colour_map = state["colour_map"].float().cpu().clone()
 
     def learn_noises(self, sizes: Sequence[int]) -> list[nn.Parameter]:
         """Give the last layer of each of ``sizes`` a trainable per-channel noise map (1, H, W, C), and return these."""
@@ -262,17 +240,6 @@ def require_stylegan(generator: ImageGenerator, purpose: str) -> FaceGenerator:
     return generator
 
 
-def noise_at(maps: Tensor, row: Tensor) -> Tensor:
-    """Compute the noise (1 or B, 1 or C, H, W) for frames whose codes have the last row ``row`` (B, D).
-
-    Args:
-        maps: a plain noise map (1, 1, H, W), or (1 + K, H, W, C): a per-channel base, followed by K motion components
-            that are weighted by the row's first K entries. Only results of format 1 have such components.
-    """
-    if maps.shape[1] == 1:
-        return maps
-    if len(maps) > 1:
-        weights = F.pad(row.detach()[:, : len(maps) - 1], (1, 0), value=1.0).to(maps)
-        with torch.autocast(row.device.type, enabled=False):  # casting would take longer than the sum
-            maps = torch.tensordot(weights, maps, dims=1)
-    return maps.permute(0, 3, 1, 2)
+def per_channel(maps: Tensor) -> Tensor:
+    """Arrange stored noise maps (B, H, W, C) as (B, C, H, W). A plain map (1, 1, H, W) stays as it is."""
+    return maps if maps.shape[1] == 1 else maps.permute(0, 3, 1, 2)

@@ -238,8 +238,6 @@ class MobileStyleGAN(FaceGenerator):
             size: side of the full images in px; None for the generator's size.
             start: (B, C, S, S) features of the full images to go on from; None starts at the input.
         """
-        if self.motion is not None:  # its warp needs the full images
-            return super().render_window(w, rows, columns, noise=noise)
         size = size or self.size
         last = BEFORE_HEAD if self.uses_head and size == HEAD_SIZE else min(size, max(self.channels))
         x, inner = self.window_features(w, rows, columns, size, last, noise, start)

@@ -21,7 +21,6 @@ from tempcons.base.settings.edit_texts import (
 )
 from tempcons.base.settings.folders import folders_in
 from tempcons.base.settings.hydra_internals import parse_overrides, split_flags
-from tempcons.base.settings.migration import renew
 from tempcons.base.settings.quoting import LISTS, STACKS, TEXTS, is_parsable, quote_argument, quoted
 from tempcons.errors import WATCH_RECONSTRUCTION, ConfigError
 from tempcons.run.agent import agent_overrides
@@ -44,7 +43,7 @@ def compose(settings: Sequence[str]) -> DictConfig:
 def expand_arguments(arguments: Sequence[str]) -> list[str]:
     """Translate the command line into Hydra's overrides and flags.
 
-    - Synonyms of edits and the names of earlier releases become the current names.
+    - Synonyms of edits become their names.
     - A text prompt selects ``edit=words``. ``edit.stack``, a list of edits, or a file selects ``edit=stack``.
       How a text was understood is printed on stderr.
     - ``--dry-run`` becomes ``dry_run=true``, plus overrides that keep Hydra from writing files.
@@ -59,7 +58,6 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
     flags, overrides = split_flags(typed)
     is_sweep = "--multirun" in flags
     _check_lengths(overrides, is_sweep)
-    overrides = renew(overrides)
     check_values(overrides)
     edits = Catalogue(folders_in([*flags, *overrides])).names("edit")
     has_source = "edit.source" in dict(key_value_pairs(overrides))

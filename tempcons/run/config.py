@@ -217,17 +217,16 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], origin: Origin) -> Con
     family = build_dataclass(FamilyConfig, composed["family"], "family")
     catalogue = Catalogue(origin.folders)
     edit = parse_edit(composed["edit"], family.name, catalogue)
-    domain = choose_domain(raw.get("domain"), edit.domain, origin)
+    domain = choose_domain(raw["domain"], edit.domain, origin)
     raw = raw | {"domain": domain, "edit": raw["edit"] | {"recipes": edit.recipes}}
-    selectors = [edit.name, family.name]
     composed = composed | {"inversion": with_pivots(composed["inversion"], composed, catalogue)}
-    method = build_method_settings(raw, composed, selectors)
+    method = build_method_settings(raw, composed)
     values = {name: value for name, value in method.composed.items() if name not in CONVERTED}
     values |= vars(method)
     values |= {
         "family": family,
         "edit": edit,
-        "mesh_recipe": build_recipe(resolve_recipes(raw, RECIPE, selectors, on_mesh=True)),
+        "mesh_recipe": build_recipe(resolve_recipes(raw, RECIPE, on_mesh=True)),
         "inversion": Component.from_setting(composed["inversion"], "inversion").build(Inversion),
     }
     if isinstance(values.get("compare"), dict):  # a comparison starts from the run's direct edit of every frame

@@ -23,8 +23,8 @@ from typing import Any
 from tempcons.base.cache import hash_file_once, hash_named_files, make_key, write_json
 from tempcons.base.cache.code_hash import hash_target
 from tempcons.base.cache.installation import installation_key
+from tempcons.base.cache.loaded_code import ipython_shell
 from tempcons.base.runtime.folder_claim import claim_folder
-from tempcons.base.runtime.loaded_code import ipython_shell
 from tempcons.base.runtime.run_files import MANIFEST, RECORD
 from tempcons.base.settings import extension
 from tempcons.base.settings.argument import is_within

@@ -5,12 +5,12 @@ from dataclasses import dataclass
 from fractions import Fraction
 
 import av
+import cv2
 import numpy as np
 from av.container import OutputContainer
 from av.video.reformatter import ColorRange
 from av.video.stream import VideoStream
 
-from tempcons.base.runtime.cpu_quota import available_cpus
 from tempcons.video.buffer import YuvBuffer
 from tempcons.video.colour import ACCURATE, RGB_MATRIX, Colour, default_colour
 from tempcons.video.companions import Part
@@ -65,7 +65,7 @@ def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings
     stream.options = {**options}
     context = stream.codec_context
     context.thread_type = "AUTO"  # frame threading; slice threads would wait for each other
-    context.thread_count = available_cpus()  # x264 would start half as many again, which compete with the edit's
+    context.thread_count = cv2.getNumberOfCPUs()  # x264 would start half as many again, which compete with the edit's
     is_constant_rate = settings.timestamps_s is None and not settings.delay_s
     context.time_base = 1 / rate if is_constant_rate else Fraction(1, TICKS_PER_SECOND)
     if codec == "libx265":

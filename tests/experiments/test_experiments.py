@@ -11,8 +11,8 @@ import pytest
 from composed import parsed
 
 from tempcons.base.settings.hydra_internals import expand_jobs
+from tempcons.base.settings.swept import sweep_arguments
 from tempcons.commands.sweep import main
-from tempcons.run.sweep.names import sweep_arguments
 
 pytestmark = pytest.mark.slow
 

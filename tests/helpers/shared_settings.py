@@ -127,8 +127,8 @@ def _share_defaults_lists(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(defaults_list, "_create_interpolation_map", create_table)
 
 
-def _inputs_of_recipes(raw, names, selectors, on_mesh) -> str | None:
-    key = repr(({name: raw[name] for name in raw if name not in OTHER_SECTIONS}, names, selectors, on_mesh))
+def _inputs_of_recipes(raw, names, on_mesh) -> str | None:
+    key = repr(({name: raw[name] for name in raw if name not in OTHER_SECTIONS}, names, on_mesh))
     return None if re.search(rf"\$\{{[^}}]*\b(env|{'|'.join(OTHER_SECTIONS)})\b", key) else key
 
 

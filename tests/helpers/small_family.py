@@ -22,7 +22,6 @@ from torch import Tensor, nn
 
 from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames
-from tempcons.base.settings.old_names import EDITORS
 from tempcons.consistency.settings import Recipe
 from tempcons.editing import text
 from tempcons.editing.config import EditConfig
@@ -34,6 +33,7 @@ from tempcons.networks.clip import TextImageModel
 from tempcons.networks.context import Context
 from tempcons.networks.family import Family
 from tempcons.networks.weights import load, registry
+from tempcons.run.bundled_targets import EDITORS
 from tempcons.run.cached_phases import CachedPhases
 
 

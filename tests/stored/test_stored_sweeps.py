@@ -11,7 +11,7 @@ import pytest
 
 import tempcons
 from tempcons.commands.sweep import main
-from tempcons.run.sweep.repeat import repeat_arguments
+from tempcons.run.saved.repeat import repeat_arguments
 
 STORED = Path(__file__).parent
 SWEEPS = ["20c94c1/sweep", "66624ae/sweep"]

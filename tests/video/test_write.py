@@ -175,7 +175,7 @@ def test_frames_on_a_full_disk() -> None:
 
 
 def test_hevc_is_written_on_a_machine_with_many_cpus(tmp_path, monkeypatch) -> None:
-    monkeypatch.setattr("tempcons.video.encode.available_cpus", lambda: 64)
+    monkeypatch.setattr("cv2.getNumberOfCPUs", lambda: 64)
     frames = moving_square(3, 64, 64).astype(np.uint16) * 257
     video = probe(write_video(tmp_path / "deep.mp4", frames, VideoSettings(25, deep_as_hevc=True)))
     assert (video.codec, video.depth, len(video)) == ("hevc", 10, 3)

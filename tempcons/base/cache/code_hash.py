@@ -1,7 +1,6 @@
 """A hash of the code that a stage runs for its cache key, so that a changed line invalidates the result.
 
-It is the hash of the source, as long as the process can have loaded only one version of each file. After a reload or
-``%autoreload``, old and new code may be mixed. The hash is then one that no other process gets.
+Files that have changed since the process began get a hash that no other process gets (:mod:`.loaded_code`).
 """
 
 import ast
@@ -18,19 +17,19 @@ from pkgutil import resolve_name
 from types import ModuleType
 
 from tempcons.base.cache.keys import hash_file_once
-from tempcons.base.runtime import loaded_code
-from tempcons.base.runtime.loaded_code import PACKAGE, UNKNOWN, file_of, is_library, versions_of
-from tempcons.base.runtime.module_state import count_revisions
+from tempcons.base.cache.loaded_code import ipython_shell, is_newer_than_process, private_mark
 
+PACKAGE = "tempcons"
 ROOT = Path(__file__).parents[3]
 # Modules that no result depends on: argument handling, messages and the cache itself.
 IGNORED = {
     PACKAGE,
     *(f"{PACKAGE}.{name}" for name in ("base.cache", "errors", "base.runtime.events", "base.runtime.progress")),
-    *(f"{PACKAGE}.base.runtime.{name}" for name in ("loaded_code", "reuse", "stage_log")),
-    *(f"{PACKAGE}.base.settings.{name}" for name in ("catalogue", "cli", "help", "migration", "old_names")),
+    *(f"{PACKAGE}.base.runtime.{name}" for name in ("reuse", "stage_log")),
+    *(f"{PACKAGE}.base.settings.{name}" for name in ("catalogue", "cli", "help")),
 }
-PROCESS = secrets.token_hex()
+STANDARD_LIBRARY = os.path.dirname(os.__file__) + os.sep
+INSTALL_FOLDERS = {"site-packages", "dist-packages"}
 
 
 def hash_code(module: str) -> str:
@@ -56,7 +55,7 @@ def hash_target(target: str) -> str:
     A user's module is imported only if it uses ``sys.path``, as its imports can't be found before that has run.
     """
     package = target.partition(".")[0]
-    if package == PACKAGE:  # a public name, or one of an earlier release, doesn't tell its file
+    if package == PACKAGE:  # a public name doesn't tell its file
         named = resolve_name(target)
         return hash_code(named.__name__ if isinstance(named, ModuleType) else named.__module__)
     if _is_interactive(package):
@@ -65,11 +64,10 @@ def hash_target(target: str) -> str:
     while "." in module and not _find_file(module):
         module = module.rpartition(".")[0]
     path = _find_file(module)
-    if path is None or (is_library(path) and package != "__main__"):
+    if path is None or (_is_library(path) and package != "__main__"):
         return _hash_package(package)
     modules = _with_imports(module)
-    sources = (source for versions in modules.values() for source in versions if source)
-    if module not in sys.modules and any(b"sys.path" in source for source in sources):
+    if module not in sys.modules and any(b"sys.path" in Path(path).read_bytes() for path in modules.values()):
         with suppress(Exception):  # a run that needs the module reports that
             import_module(module)
         modules = _with_imports(module)
@@ -77,68 +75,64 @@ def hash_target(target: str) -> str:
 
 
 def _is_interactive(name: str) -> bool:
-    """Return whether a module's code comes from no file. An editor that sends cells to IPython may still name one."""
-    if name == "__main__" and loaded_code.ipython_shell():
+    """Return whether no file has a module's code. An editor that sends cells to IPython may still name one."""
+    if name == "__main__" and ipython_shell():
         return True
     module = sys.modules.get(name)
-    return module is not None and module.__spec__ is None and file_of(module) is None
+    if module is None or _file_of(module):
+        return False
+    return module.__spec__ is None or str(module.__spec__.origin).endswith(".py")  # the latter has been deleted
 
 
-def _hash_modules(modules: dict[str, set[bytes | None]]) -> str:
-    """Hash modules, given each one's versions by its name."""
-    hashes = {name: sorted({_parse(source)[0] for source in versions}) for name, versions in modules.items()}
-    text = repr(sorted(hashes.items()))
-    if all(len(hashes[name]) == 1 and UNKNOWN not in modules[name] for name in modules):
-        return _hash(text)
-    revisions = [count_revisions(name) for name in sorted(modules)]
-    return _hash(f"{text} {PROCESS} {os.getpid()} {revisions}")
+def _hash_modules(files: dict[str, str]) -> str:
+    """Hash modules, given each one's file by its name."""
+    hashes = {name: _parse(Path(path).read_bytes())[0] for name, path in files.items()}
+    return _hash(f"{sorted(hashes.items())} {private_mark(files)}")
 
 
 def _hash_package(package: str) -> str:
     """Hash all files of a package that is installed or compiled."""
-    files = []
+    paths = []
     for location in map(Path, _locations(package)):
-        files += sorted(location.rglob("*.py")) if location.is_dir() else [location]
-    if package in sys.modules and any(loaded_code.changed_since_import(package, str(path)) for path in files):
-        return secrets.token_hex()
-    return _hash(repr([hash_file_once(path) for path in files]))
+        paths += sorted(location.rglob("*.py")) if location.is_dir() else [location]
+    is_upgraded = package in sys.modules and any(map(is_newer_than_process, paths))
+    return secrets.token_hex() if is_upgraded else _hash(repr(list(map(hash_file_once, paths))))
 
 
-def _with_imports(module: str) -> dict[str, set[bytes | None]]:
-    """Return the versions of a module and of those that it imports: our modules for one of ours, or else the user's."""
-    modules: dict[str, set[bytes | None]] = {}
+def _with_imports(module: str) -> dict[str, str]:
+    """Return the files of a module and of those that it imports: our modules for one of ours, or else the user's."""
+    files: dict[str, str] = {}
     pending = [module]
     while pending:
         name = pending.pop()
-        if name in modules:
+        if name in files or (path := _find_file(name)) is None:
             continue
-        path = _find_file(name)
-        modules[name] = versions_of(name, path) if path else {UNKNOWN}
-        package = name if path and path.endswith("__init__.py") else name.rpartition(".")[0]
-        for source in modules[name]:
-            pending += _our_imports(source, package, ROOT) if _is_ours(name) else _users_imports(source, package)
-    return modules
+        files[name] = path
+        source = Path(path).read_bytes()
+        package = name if path.endswith("__init__.py") else name.rpartition(".")[0]
+        pending += _our_imports(source, package, ROOT) if _is_ours(name) else _users_imports(source, package)
+    return files
 
 
 @cache
-def _our_imports(source: bytes | None, package: str, root: Path) -> list[str]:
+def _our_imports(source: bytes, package: str, root: Path) -> list[str]:
     names = _absolute(_parse(source)[1], package)
     return [name for name in names if _is_ours(name) and name not in IGNORED and _file_in([str(root)], name)]
 
 
-def _users_imports(source: bytes | None, package: str) -> Iterator[str]:
+def _users_imports(source: bytes, package: str) -> Iterator[str]:
     for name in _absolute(_parse(source)[1], package):
         while name and not _is_ours(name):
-            if (path := _find_file(name)) and not is_library(path):
+            if (path := _find_file(name)) and not _is_library(path):
                 yield name
             name = name.rpartition(".")[0]  # "import lab.losses" runs lab/__init__.py too
 
 
 @cache
-def _parse(source: bytes | None) -> tuple[str, list[str]]:
+def _parse(source: bytes) -> tuple[str, list[str]]:
     """Return the SHA-256 of a module's syntax tree, and the names that it imports. Relative ones start with dots."""
     try:
-        tree = ast.parse(source or b"")
+        tree = ast.parse(source)
     except (SyntaxError, ValueError):  # importing it reports that
         return "", []
     for block in _blocks(tree):  # comments never reach the syntax tree, but docstrings do
@@ -154,12 +148,25 @@ def _is_ours(name: str) -> bool:
     return name.partition(".")[0] == PACKAGE
 
 
+def _is_library(path: str) -> bool:
+    return path.startswith(STANDARD_LIBRARY) or not INSTALL_FOLDERS.isdisjoint(path.split(os.sep))
+
+
+def _file_of(module: object) -> str | None:
+    """Return a loaded module's source file, if it has one."""
+    try:
+        path = object.__getattribute__(module, "__file__")  # getattr would make a lazy module load
+    except AttributeError:
+        return None
+    return os.path.abspath(path) if isinstance(path, str) and path.endswith(".py") and os.path.isfile(path) else None
+
+
 def _find_file(name: str) -> str | None:
     """Return the source file of a module, without importing anything."""
     if _is_ours(name):
         return _file_in([str(ROOT)], name)
     if name in sys.modules:
-        return file_of(sys.modules[name])
+        return _file_of(sys.modules[name])
     package, _, rest = name.partition(".")
     locations = _locations(package)
     if not rest and locations and locations[0].endswith(".py"):

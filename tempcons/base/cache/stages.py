@@ -11,8 +11,8 @@ import logging
 import secrets
 import shutil
 import time
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -20,13 +20,13 @@ from typing import Any
 import numpy as np
 from filelock import FileLock, Timeout
 
-from tempcons.base.cache.code_hash import hash_function
+from tempcons.base.cache.code_hash import hash_target
 from tempcons.base.cache.installation import installation_key
 from tempcons.base.cache.keys import describe, hash_file, make_key
+from tempcons.base.cache.loaded_code import has_changed_since
 from tempcons.base.cache.usage import MANIFEST, CacheUser
 from tempcons.base.runtime.allocator import release_freed_memory
 from tempcons.base.runtime.events import StageReused, emit, running
-from tempcons.base.runtime.loaded_code import count_changes
 from tempcons.base.runtime.new_files import write_json
 from tempcons.errors import NotCachedError
 
@@ -36,6 +36,15 @@ log = logging.getLogger(__name__)
 CHECKPOINT = "checkpoint"
 # Files up to this size are hashed in full; larger ones are sampled.
 WHOLE_BYTES, SAMPLE_BYTES, SAMPLES = 256 << 20, 1 << 16, 64
+
+
+@dataclass
+class CachedStage:
+    """What :meth:`Cache.stage` yields."""
+
+    folder: Path  # has the result, or is to receive it; once the context is left, it is the finished one
+    is_missing: bool
+    info: dict[str, Any] = field(default_factory=dict)  # plain values to store with a new result
 
 
 @dataclass
@@ -55,64 +64,75 @@ class Cache:
         make: Callable[[Path], dict[str, Any] | None],
         resumable: bool = False,
     ) -> Path:
-        """Return the folder of a stage's result. It is computed unless an undamaged one is cached.
+        """Return the folder of a stage's result; see :meth:`stage`.
 
         Args:
-            stage: the name of the stage and of its folder.
-            depends: everything that ``make`` reads: settings, the seed, and the frames, codes and networks themselves.
-                The key is a digest of their contents; see :func:`.keys.describe`. The versions of the
-                libraries and of the bundled weights are added.
-            make: computes the result into the given folder. Its return value is stored as ``info``. The source code
-                of its module, and of the modules that this imports, is part of the key.
-            resumable: keep the files of an interrupted ``make``, so that it can resume from its checkpoints.
+            make: computes the result into the given folder, unless it is cached. Its return value is stored as
+                ``info``, and its module's code is part of the key.
         """
-        depends = {"inputs": describe(depends), "code": hash_function(make), "installation": installation_key()}
-        key = make_key(stage, depends)
-        changes = count_changes()
-        folder = self.root / stage / key
+        with self.stage(stage, depends, getattr(make, "func", make).__module__, resumable) as cached:
+            if cached.is_missing:
+                cached.info = make(cached.folder) or {}
+        return cached.folder
+
+    @contextmanager
+    def stage(self, name: str, depends: dict[str, Any], module: str, resumable: bool = False) -> Iterator[CachedStage]:
+        """Find a stage's result. If there is no undamaged one, the block must compute it.
+
+        Args:
+            name: of the stage and of its folder.
+            depends: everything that the block reads: settings, the seed, and the frames, codes and networks themselves.
+                The key is a digest of their contents; see :func:`.keys.describe`. The versions of the libraries and of
+                the bundled weights are added.
+            module: the name of the block's module. Its code, and that of the modules it imports, is part of the key.
+            resumable: keep the files of an interrupted block, so that it can resume from its checkpoints.
+
+        Raises:
+            NotCachedError: a dry run would have to compute the stage.
+        """
+        began_ns = time.time_ns()
+        depends = {"inputs": describe(depends), "code": hash_target(module), "installation": installation_key()}
+        folder = self.root / name / make_key(name, depends)
         if not self.dry_run or folder.exists():
             self.user.use(folder)
-        if self._reusable(stage, folder, remove=False):
-            return folder
+        if self._reusable(name, folder, remove=False):
+            yield CachedStage(folder, is_missing=False)
+            return
         if self.dry_run:
-            raise NotCachedError(stage)
+            raise NotCachedError(name)
         folder.parent.mkdir(parents=True, exist_ok=True)
-        with locked(folder.with_name(f"{key}.lock"), stage):
-            if self._reusable(stage, folder, remove=True):
-                return folder
-            partial = folder.with_name(f"{key}.partial")
+        with locked(folder.with_suffix(".lock"), name):
+            if self._reusable(name, folder, remove=True):
+                yield CachedStage(folder, is_missing=False)
+                return
+            partial = folder.with_suffix(".partial")
             if partial.exists() and not resumable:
                 shutil.rmtree(partial)
             partial.mkdir(exist_ok=True)
+            cached = CachedStage(partial, is_missing=True)
             began = time.perf_counter()
             try:
-                with running(stage):
-                    info = make(partial) or {}
+                with running(name):
+                    yield cached
             except BaseException:
-                if not resumable or count_changes() > changes:  # its files are of no use, and may have filled the disk
+                if not resumable or has_changed_since(began_ns):  # its files are of no use, and may fill the disk
                     shutil.rmtree(partial, ignore_errors=True)
                 raise
             if resumable:
                 gc.collect()  # a trainer, its module and its optimiser form a reference cycle
             release_freed_memory()
             seconds = round(time.perf_counter() - began, 2)
-            manifest = {"seconds": seconds, "depends": depends, "info": info, "files": _describe(partial)}
-            write_json(partial / MANIFEST, manifest | {"hash": _hash_manifest(manifest)})
-            for checkpoint in list(partial.rglob(CHECKPOINT)):
-                shutil.rmtree(checkpoint)
-            if count_changes() > changes:
-                log.warning("%s: code has changed while the stage ran, so no other run will reuse it", stage)
-                key = secrets.token_hex(8)
-                folder = folder.with_name(key)
-            partial.rename(folder)
-        self.records.append({"step": stage, "key": key, "path": str(folder), "reused": False, "seconds": seconds})
-        log.info("%s: done in %.1f s", stage, seconds)
-        return folder
+            _seal(partial, {"seconds": seconds, "depends": depends, "info": cached.info})
+            if has_changed_since(began_ns):  # a module may have been imported after that change
+                log.warning("%s: code has changed while the stage ran, so no other run will reuse it", name)
+                folder = folder.with_name(secrets.token_hex(8))
+            cached.folder = partial.rename(folder)
+        self._record(name, folder, reused=False, seconds=seconds)
+        log.info("%s: done in %.1f s", name, seconds)
 
-    @property
-    def reused(self) -> set[Path]:
-        """The folders of the stages that were already cached."""
-        return {Path(record["path"]) for record in self.records if record["reused"]}
+    def _record(self, stage: str, folder: Path, reused: bool, seconds: float) -> None:
+        key = folder.name
+        self.records.append({"step": stage, "key": key, "path": str(folder), "reused": reused, "seconds": seconds})
 
     @staticmethod
     def info(folder: Path) -> dict[str, Any]:
@@ -130,9 +150,7 @@ class Cache:
             log.warning("%s: %s in %s is missing or damaged, computing the stage again", stage, damage, folder)
             shutil.rmtree(folder)
         if not damage:
-            self.records.append(
-                {"step": stage, "key": folder.name, "path": str(folder), "reused": True, "seconds": 0.0}
-            )
+            self._record(stage, folder, reused=True, seconds=0.0)
             log.info("%s: reused", stage)
             emit(StageReused(stage))
         return not damage
@@ -146,6 +164,14 @@ def locked(path: Path, stage: str) -> AbstractContextManager:
     except Timeout:
         log.warning("%s: another run is computing this stage; waiting for it", stage)
         return lock.acquire()
+
+
+def _seal(folder: Path, entries: dict[str, Any]) -> None:
+    """Write the manifest of a finished result, and remove its checkpoints."""
+    manifest = entries | {"files": _describe(folder)}
+    write_json(folder / MANIFEST, manifest | {"hash": _hash_manifest(manifest)})
+    for checkpoint in list(folder.rglob(CHECKPOINT)):
+        shutil.rmtree(checkpoint)
 
 
 def find_damage(folder: Path) -> str | None:

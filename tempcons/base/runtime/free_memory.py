@@ -1,12 +1,13 @@
 """Find out how much more memory this process may use. In a container, that is less than the machine has."""
 
+import os
 import re
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
-from tempcons.base.runtime.cpu_quota import cgroup_folders, read_if_present
-
 PROC = Path("/proc")
+CGROUP_ROOT = Path("/sys/fs/cgroup")
 CGROUP_LIMITS = ("memory.max", "memory.limit_in_bytes")  # of cgroups v2 and v1
 
 
@@ -18,12 +19,22 @@ def free_memory() -> int:
         return psutil.virtual_memory().available
     import resource
 
-    limits = [read_if_present(folder / name).strip() for folder in cgroup_folders("memory") for name in CGROUP_LIMITS]
+    files = [folder / name for folder in _cgroups() for name in CGROUP_LIMITS]
+    limits = [file.read_text(encoding="utf-8").strip() for file in files if os.access(file, os.R_OK)]
     free = [int(limit) - _bytes_of("VmRSS", "self/status") for limit in limits if limit.isdigit()]
     address_space, _ = resource.getrlimit(resource.RLIMIT_AS)
     if address_space != resource.RLIM_INFINITY:
         free.append(address_space - _bytes_of("VmSize", "self/status"))
     return max(0, min([_bytes_of("MemAvailable", "meminfo"), *free]))
+
+
+def _cgroups() -> Iterator[Path]:
+    """Yield the process's v1 and v2 cgroups and their ancestors, whose limits apply too."""
+    for line in (PROC / "self" / "cgroup").read_text(encoding="utf-8").splitlines():
+        _, controllers, path = line.split(":", 2)
+        if not controllers or "memory" in controllers.split(","):
+            group = Path(path.lstrip("/"))
+            yield from (CGROUP_ROOT / controllers / folder for folder in (group, *group.parents))
 
 
 def _bytes_of(field: str, file: str) -> int:

@@ -9,10 +9,10 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from threading import Barrier
 
+import cv2
 import torch
 from torch import Tensor
 
-from tempcons.base.runtime.cpu_quota import available_cpus
 from tempcons.base.runtime.streams import Item, Result, map_ahead
 
 AT_ONCE = 4  # maximum number of concurrent frames; more would fill a small GPU
@@ -24,9 +24,9 @@ _pools: list[ThreadPoolExecutor] = []
 def limit_threads(requested: int | None = None) -> None:
     """Set PyTorch's thread count to ``requested`` (None keeps the current one), capped at the available CPUs.
 
-    PyTorch counts the host's cores, also in a container with a CPU quota. OpenCV reads the quota itself.
+    PyTorch counts the host's cores, also in a container with a CPU quota. OpenCV reads the quota.
     """
-    count = min(requested or torch.get_num_threads(), available_cpus())
+    count = min(requested or torch.get_num_threads(), cv2.getNumberOfCPUs())
     if count != torch.get_num_threads():
         torch.set_num_threads(count)
 

@@ -1,4 +1,4 @@
-"""Reads settings with Hydra, checks their types, builds the classes that they name, and translates their old names.
+"""Reads settings with Hydra, checks their types, and builds the classes that they name.
 
 The settings of a particular stage are defined next to that stage.
 """

@@ -1,7 +1,7 @@
 """Components: settings that name a class with ``_target_``, and its arguments.
 
 A target is code. Only the user's command line and config files may name one, and a saved run only with consent
-(:mod:`tempcons.run.sweep.saved_code`).
+(:mod:`tempcons.run.saved.foreign_code`).
 """
 
 from __future__ import annotations

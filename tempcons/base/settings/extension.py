@@ -14,7 +14,6 @@ from types import ModuleType
 from typing import Any
 
 from tempcons.base.settings.components import components_in
-from tempcons.base.settings.old_names import TARGETS
 
 EDIT_SETTINGS: dict[str, Any] = {"check_result": False, "retouch": []}  # those that it adds, with their defaults
 
@@ -28,7 +27,6 @@ def load() -> ModuleType | None:
 
 def is_needed_by(edit: Mapping[str, Any]) -> bool:
     """Return whether an edit's settings include one that the package adds, ``layer: auto``, or one of its editors."""
-    targets = (TARGETS.get(component.target, component.target) for component in components_in(edit))
-    has_editor = any(target.startswith(f"{package}.") for target in targets)
+    has_editor = any(component.target.startswith(f"{package}.") for component in components_in(edit))
     is_automatic = "auto" in (edit.get("layer"), edit.get("reversed_layer"))
     return has_editor or is_automatic or not EDIT_SETTINGS.keys().isdisjoint(edit)

@@ -53,7 +53,7 @@ class FileConfigSource(file_config_source.FileConfigSource):
     """Hydra's file source, extended to find ``# @package`` below a byte-order mark, a ``---`` or a comment.
 
     Hydra misses that line there and silently ignores the settings. Files in ``GLOBAL_GROUPS`` may omit it. File names
-    may end in ``.yml``. As in earlier releases, experiments may also be in ``experiments/`` next to ``conf/``.
+    may end in ``.yml``.
 
     The base class is private. Hydra's public one is abstract, and we would have to copy how folders are listed.
     """
@@ -71,8 +71,7 @@ class FileConfigSource(file_config_source.FileConfigSource):
 
     def _file(self, config_path: str) -> Path:
         name = re.sub(r"\.ya?ml$", "", config_path)
-        names = [name, f"../{name.replace('/', 's/')}"] if name.startswith("experiment/") else [name]
-        files = [Path(self.path, f"{stem}.{suffix}") for stem in names for suffix in ("yaml", "yml")]
+        files = [Path(self.path, f"{name}.{suffix}") for suffix in ("yaml", "yml")]
         return next(filter(Path.is_file, files), files[0])
 
 

@@ -1,13 +1,11 @@
 """Resolve the recipes' values, which are interpolations of the budget, the domain, the edit and the family."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 from typing import Any
 
 from omegaconf import DictConfig, OmegaConf
 from omegaconf.errors import OmegaConfBaseException
 
-from tempcons.base.settings.catalogue import Catalogue
-from tempcons.base.settings.migration import without_tables
 from tempcons.base.settings.origin import Origin, merged, section_of
 from tempcons.errors import ConfigError
 
@@ -39,34 +37,25 @@ def plain_values(config: DictConfig, throw_on_missing: bool = True) -> dict[str,
     return values
 
 
-def choose_domain(given: dict[str, Any] | None, of_editor: str, origin: Origin) -> dict[str, Any]:
+def choose_domain(given: dict[str, Any], of_editor: str, origin: Origin) -> dict[str, Any]:
     """Return the unresolved settings ``domain``. For ``auto``, they are the editor's domain's, with the user's values.
 
     Only an editor's class knows the domain of a stack, or of a user's edit whose file selects none.
     """
-    if given is None:  # a primary config of an earlier release
-        return Catalogue().load("domain", of_editor)
     domain = origin.in_place_of_auto("domain", of_editor) or given
     return domain | {"name": of_editor} if domain["name"] == "auto" else domain
 
 
-def resolve_recipes(
-    raw: dict[str, Any], names: Collection[str], selectors: Sequence[str], on_mesh: bool = False
-) -> dict[str, Any]:
+def resolve_recipes(raw: dict[str, Any], names: Collection[str], on_mesh: bool = False) -> dict[str, Any]:
     """Return the plain values of the recipe, ``compare`` and ``domain``.
 
     Args:
         raw: all settings, unresolved.
         names: the settings of a recipe.
-        selectors: the names of the edit and the family, for the tables that users' files may have.
         on_mesh: ``domain.mesh`` replaces some of the domain's values. A value that the user has set stays as it is.
     """
     domain = merged(raw["domain"], raw["domain"].get("mesh") or {}) if on_mesh else raw["domain"]
-    selectors = [*selectors, *(["mesh"] if on_mesh else []), domain["name"]]
-    chosen = without_tables({name: raw[name] for name in names if name in raw}, selectors, PHASE_SECTIONS)
-    if isinstance(raw.get("compare"), dict):
-        chosen["compare"] = without_tables(raw["compare"], selectors, PHASE_SECTIONS)
-    chosen["domain"] = domain
+    chosen = {name: raw[name] for name in (*names, "compare") if name in raw} | {"domain": domain}
     values = plain_values(OmegaConf.create(raw | chosen), throw_on_missing=False)
     phases = [f"{recipe}{phase}" for recipe in ("", "compare.") for phase in PHASE_SECTIONS]
     if fixed := [name for name in phases if _has_own_steps(section_of(chosen, name))]:

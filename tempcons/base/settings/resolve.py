@@ -1,4 +1,4 @@
-"""Turns Hydra's composed configuration into plain values with today's names."""
+"""Turns Hydra's composed configuration into plain values."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -11,8 +11,6 @@ from tempcons.base.settings.components import TARGET, Component, components_in
 from tempcons.base.settings.files import read_settings
 from tempcons.base.settings.flow_choice import chosen_flow
 from tempcons.base.settings.folders import CONF, make_importable
-from tempcons.base.settings.migration import migrate
-from tempcons.base.settings.old_names import TARGETS
 from tempcons.base.settings.origin import Origin, section_of
 from tempcons.base.settings.recipes import plain_values
 from tempcons.errors import ConfigError, near_names
@@ -21,13 +19,13 @@ from tempcons.errors import ConfigError, near_names
 def resolve_settings(
     config: DictConfig, known: Sequence[str], origin: Origin, on_gpu: bool
 ) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Return the settings twice: unresolved, and resolved with today's names. Their targets become importable.
+    """Return the settings twice: unresolved, and resolved. Their targets become importable.
 
     Raises:
         ConfigError: a name at the top level is not among ``known``, or a loss or a callback is malformed.
     """
     raw = settings_of_run(config, origin, on_gpu)
-    composed = migrate(plain_values(OmegaConf.create(raw)))
+    composed = plain_values(OmegaConf.create(raw))
     for name in composed:
         if name not in known:
             raise ConfigError("config", f"no setting {name}", suggest_setting(str(name), known))
@@ -42,7 +40,7 @@ def resolve_settings(
     if isinstance(of_family := composed["family"].get("flow"), dict):  # otherwise the family's check reports it
         composed["family"]["flow"] = chosen_flow(of_family, flow, origin)
     make_importable((component.target for component in components_in(composed)), origin.folders)
-    return raw | {"family": raw["family"] | {"recipes": composed["family"].get("recipes", {})}}, composed
+    return raw, composed
 
 
 def settings_of_run(config: DictConfig, origin: Origin, on_gpu: bool) -> dict[str, Any]:
@@ -52,7 +50,7 @@ def settings_of_run(config: DictConfig, origin: Origin, on_gpu: bool) -> dict[st
     dictionaries.
     """
     raw: Any = OmegaConf.to_container(config)
-    budget = raw.get("budget") or Catalogue().load("budget", "quick")  # a primary config of an earlier release has none
+    budget = raw.get("budget")
     if not isinstance(budget, dict):
         raise ConfigError("config", f"budget = {budget!r}", near_names(str(budget), Catalogue().names("budget")))
     raw["budget"] = origin.in_place_of_auto("budget", "thorough" if on_gpu else "standard") or budget
@@ -61,8 +59,8 @@ def settings_of_run(config: DictConfig, origin: Origin, on_gpu: bool) -> dict[st
         new = section.get(TARGET)
         if isinstance(new, str):
             make_importable((old, new), origin.folders)
-            replaced = Component({TARGET: TARGETS.get(old, old)}, where)
-            chosen = Component({TARGET: TARGETS.get(new, new)}, where)
+            replaced = Component({TARGET: old}, where)
+            chosen = Component({TARGET: new}, where)
             for name in left_over & chosen.arguments_not_inherited(replaced):
                 section.pop(name, None)
     return raw

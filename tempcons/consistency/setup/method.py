@@ -14,7 +14,6 @@ from tempcons.base.runtime.threads import limit_threads
 from tempcons.base.settings.argument import is_within, setting_name
 from tempcons.base.settings.cli import check_values, compose_overrides
 from tempcons.base.settings.components import Component
-from tempcons.base.settings.migration import renew
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.recipes import choose_domain
 from tempcons.base.settings.resolve import bundled_names, resolve_settings
@@ -193,7 +192,7 @@ def build_method(
     """
     domain = choose_domain(raw["domain"], "out" if source is None else "in", origin)
     family = build_dataclass(FamilyConfig, composed["family"], "family")
-    settings = build_method_settings(raw | {"domain": domain, "edit": {}}, composed, [family.name])
+    settings = build_method_settings(raw | {"domain": domain, "edit": {}}, composed)
     trainer = settings.trainer
     anchor = settings.anchor
     every_epochs = convert_value(int, composed["metrics"]["every_epochs"], "metrics.every_epochs")
@@ -280,6 +279,6 @@ def _overrides(settings: Sequence[str], on_gpu: bool, is_spatial: bool) -> list[
     has_our_recipe = "recipe" not in names or "recipe=tempcons" in settings
     if is_spatial and has_our_recipe:
         defaults += [f"{name}={value or 'null'}" for name, value in SPATIAL.items() if name not in names]
-    overrides = renew([*defaults, *settings])
+    overrides = [*defaults, *settings]
     check_values(overrides)
     return overrides

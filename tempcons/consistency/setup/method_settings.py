@@ -37,18 +37,17 @@ class MethodSettings:
         check_number("anchor_window", self.anchor_window, 2)
 
 
-def build_method_settings(raw: dict[str, Any], composed: dict[str, Any], selectors: list[str]) -> MethodSettings:
+def build_method_settings(raw: dict[str, Any], composed: dict[str, Any]) -> MethodSettings:
     """Resolve the recipe, and check the method's settings.
 
     Args:
         raw: all settings, unresolved, with the chosen domain.
         composed: all settings as plain values.
-        selectors: the names of the edit, if there is one, and of the family.
 
     Raises:
         ConfigError: the first invalid setting.
     """
-    recipes = resolve_recipes(raw, RECIPE, selectors, on_mesh=False)
+    recipes = resolve_recipes(raw, RECIPE, on_mesh=False)
     plain_names = ["phase", "seed", "anchor", "anchor_window"]
     values: dict[str, Any] = {name: composed[name] for name in plain_names if name in composed}
     values |= {

@@ -9,7 +9,6 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import size_of
-from tempcons.base.runtime.cpu_quota import available_cpus
 from tempcons.base.runtime.streams import in_parallel, opencv_in_one_thread
 from tempcons.consistency.solver.appearance import Appearance
 from tempcons.consistency.solver.pixels import scaled
@@ -44,7 +43,7 @@ def steady_frames(
         reach: how many reference frames on either side are averaged to remove drift.
         threads: the default is one for each core. The frames don't depend on it.
     """
-    threads = threads or min(available_cpus(), MAX_THREADS)
+    threads = threads or min(cv2.getNumberOfCPUs(), MAX_THREADS)
     if light is None:
         light = np.ones((len(videos.edit), videos.small_edit[0].shape[2]))
     for survey in surveys:

@@ -24,7 +24,6 @@ from torch.utils.data import default_convert
 
 from tempcons.base.runtime.allocator import KEEPING, keep_freed_memory
 from tempcons.base.runtime.events import Event, emit, subscribe
-from tempcons.base.runtime.loaded_code import note_files
 from tempcons.base.runtime.process_state import use_driver_check
 from tempcons.errors import TempconsError, describe_error, first_cause
 
@@ -88,7 +87,6 @@ class _Launcher(_MultiProcessingLauncher):
     _strategy: SpawnedDDP
 
     def launch(self, *args: Any, **kwargs: Any) -> Any:
-        note_files()  # the new processes import the files as they are now, and not as this process has loaded them
         with _tensors_by_value(), _starting_together():
             return super().launch(*args, **kwargs)
 

@@ -75,13 +75,16 @@ class TrainerConfig:
 
     @classmethod
     def from_settings(cls, trainer: dict[str, Any], callbacks: dict[str, Any]) -> TrainerConfig:
-        """Build the settings ``trainer`` and ``callbacks``. A callback that is null is left out."""
+        """Build the settings ``trainer`` and ``callbacks``. A callback that is null is left out.
+
+        So is Lightning's ``strategy``, which ``devices`` decides.
+        """
         for name in ("logger", "callbacks"):
             if name in trainer:
                 raise ConfigError("config", f"no setting trainer.{name}", f"add one as +{name}.NAME._target_=CLASS")
         names = settings_of(cls).keys() - {"arguments"}
         own = {name: value for name, value in trainer.items() if name in names}
-        own["arguments"] = {name: value for name, value in trainer.items() if name not in names}
+        own["arguments"] = {name: value for name, value in trainer.items() if name not in (*names, "strategy")}
         own["callbacks"] = {
             name: Component.from_setting(value, f"callbacks.{name}")
             for name, value in callbacks.items()

@@ -18,6 +18,7 @@ from tempcons.errors import InputError
 from tempcons.networks.clip_detail import DetailedGenerator
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.module_copy import COMPILED_MODULE
+from tempcons.networks.weights.fitted_generator import adapt_to_format_1
 from tempcons.networks.weights.stored_detail import BUFFER, Generator, with_stored_detail
 
 FORMAT = 2
@@ -82,7 +83,9 @@ class ResultFile:
         original = with_stored_detail(original, changed)
         if isinstance(original, FaceGenerator):
             original.adopt_buffers(changed)
-            original.late_fields = self.header["late_fields"] or original.late_fields
+            if late_fields := self.header.get("late_fields"):
+                changed["late_fields"] = torch.tensor(late_fields)
+            adapt_to_format_1(original, changed)
         if problem := _mismatch(tensors_of(original), changed, _with_plain_names(self.header["unchanged"])):
             finding = f"{self.path} was made with another generator: {problem}"
             raise InputError("load", finding, "pass the one that the run started from, with its weights, as generator=")

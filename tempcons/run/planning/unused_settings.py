@@ -10,12 +10,12 @@ import yaml
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.extension import EDIT_SETTINGS
 from tempcons.base.settings.folders import CONF
-from tempcons.base.settings.old_names import EDITOR_SETTINGS
 from tempcons.base.settings.per_person import SHARED
 from tempcons.compositing.settings import MAX_PER_SCENE
 from tempcons.editing.config import TIMES, EditConfig
 from tempcons.editing.editor_settings import FileEditor
 from tempcons.editing.editors import TextStyle
+from tempcons.editing.parse import EDITOR_SETTINGS
 from tempcons.run.nested_settings import flattened
 
 log = logging.getLogger(__name__)

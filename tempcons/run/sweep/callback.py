@@ -16,10 +16,10 @@ from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.hydra_internals import expand_jobs, parse_overrides
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.saved_run import SWEEP_FILE, load_saved_run
+from tempcons.base.settings.swept import sweep_arguments, swept_settings
 from tempcons.errors import ConfigError, TempconsError
 from tempcons.run.sweep.history import note_command
 from tempcons.run.sweep.launchers import check_devices, prepare_launcher
-from tempcons.run.sweep.names import sweep_arguments, swept_settings
 from tempcons.run.sweep.search import describe_best, is_search, prepare_search
 
 LOG_WIDTH = 120  # characters of a line of the table, if the output is not a terminal
@@ -34,11 +34,11 @@ class SweepCallback(Callback):
 
     def on_multirun_start(self, config: DictConfig, **kwargs: Any) -> None:
         """Exit with an error if a plugin is missing, the grid has no jobs, or an objective or the devices are wrong."""
-        from tempcons.run.sweep.grid import expand_clips, renew_grid  # loads the video libraries
+        from tempcons.run.sweep.grid import expand_clips, expand_lists  # loads the video libraries
 
         with report_errors():
             check_name(config)
-            renew_grid(config)
+            expand_lists(config)
             # This names the folder after the command as it was typed, so a clip that is added later joins the sweep.
             folder = config.hydra.sweep.dir
             expand_clips(config)

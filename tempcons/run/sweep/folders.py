@@ -11,7 +11,7 @@ from tempcons.base.runtime.run_files import is_run_folder
 from tempcons.base.settings.saved_run import SWEEP_FILE, read_when_written
 from tempcons.errors import InputError
 from tempcons.run.sweep.history import COMMANDS
-from tempcons.run.sweep.job import STATUS_FILES, has_metrics, read_status
+from tempcons.run.sweep.job import STATUS, has_metrics, read_status
 
 Folders = str | Path | Sequence[str | Path]
 
@@ -105,7 +105,7 @@ def run_status(run: Path) -> dict[str, Any]:
 
 def is_job(run: Path) -> bool:
     """Return whether a run's folder is that of a sweep's job."""
-    if any((run / name).exists() for name in STATUS_FILES):
+    if (run / STATUS).exists():
         return True
     hydra = run / "config" / "hydra.yaml"
     return hydra.exists() and b"  mode: MULTIRUN" in read_when_written(hydra).splitlines()

@@ -15,13 +15,12 @@ from omegaconf.errors import OmegaConfBaseException
 from tempcons.base.settings.argument import Argument, is_within, key_value_pairs, setting_name
 from tempcons.base.settings.help import program
 from tempcons.base.settings.hydra_internals import parse_overrides
-from tempcons.base.settings.migration import renew
 from tempcons.base.settings.quoting import CLIP, GLOB, is_parsable, override_values, quote_argument, quoted_if_needed
+from tempcons.base.settings.swept import sweep_arguments, swept_settings
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import DRY_RUN
 from tempcons.run.nested_settings import flattened, format_value
 from tempcons.run.record import clip_content
-from tempcons.run.sweep.names import sweep_arguments, swept_settings
 from tempcons.run.sweep.search import is_search
 from tempcons.video.clip import DEMO
 from tempcons.video.clip_sets import clips_in_set, matching_clips
@@ -52,12 +51,12 @@ def _format_item(value: Any) -> str:
     return quoted_if_needed(value) if isinstance(value, str) else json.dumps(value)
 
 
-def renew_grid(config: DictConfig) -> None:
-    """Translate the lists, and the settings of earlier releases, in the grid of an experiment's file, in place."""
-    renewed = renew(experiment_grid(config))
-    if renewed != sweep_arguments(config.hydra.sweeper.get("params"), []):
+def expand_lists(config: DictConfig) -> None:
+    """Replace the grid of an experiment's file by its :func:`experiment_grid`, in place."""
+    grid = experiment_grid(config)
+    if grid != sweep_arguments(config.hydra.sweeper.get("params"), []):
         with flag_override(config.hydra, "readonly", False):
-            config.hydra.sweeper.params = dict(key_value_pairs(renewed))
+            config.hydra.sweeper.params = dict(key_value_pairs(grid))
 
 
 def expand_clips(config: DictConfig) -> None:

@@ -12,7 +12,6 @@ from hydra.core.hydra_config import HydraConfig
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.cache import make_key
-from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.exit_codes import explain_unwritable
 from tempcons.base.runtime.folder_claim import claim_folder
 from tempcons.base.runtime.own_files import STATE, move_others_aside, write_bookkeeping
@@ -20,7 +19,6 @@ from tempcons.base.runtime.run_files import LOG, RECORD, SETTINGS
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.named_inputs import named_inputs
-from tempcons.base.settings.old_names import ENDS
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.recipes import plain_values
 from tempcons.errors import MissingWeightsError, TempconsError, describe_error, first_cause
@@ -38,7 +36,6 @@ from tempcons.run.sweep.search import Objectives, is_search, objective_names, se
 log = logging.getLogger(__name__)
 
 STATUS, METRICS = "status.json", "metrics.json"
-STATUS_FILES = (STATUS, *ENDS)
 
 
 def run_job(config: DictConfig, folder: Path) -> Objectives | None:
@@ -84,8 +81,7 @@ def run(config: DictConfig, folder: Path) -> dict[str, float]:
     """Check the configuration and that the clip exists, then run the pipeline; with ``codes``, only the phases."""
     origin = job_origin()
     if config.get("codes") is not None:
-        with uncollected_imports():
-            from tempcons.run.own_codes import run_on_codes
+        from tempcons.run.own_codes import run_on_codes
 
         with recorded(folder, plain_values(config, throw_on_missing=False), origin):
             return run_on_codes(config, folder, origin)
@@ -96,8 +92,7 @@ def run(config: DictConfig, folder: Path) -> dict[str, float]:
     settings = parse(config, origin)
     if settings.clip.path != DEMO:  # the demo clip may have to be downloaded first
         find_source(settings.clip)
-    with uncollected_imports():
-        from tempcons.run import pipeline
+    from tempcons.run import pipeline
 
     with recorded(folder, settings.composed, origin):
         return pipeline.run_pipeline(settings, folder)
@@ -157,12 +152,11 @@ def code_key(config: DictConfig, folders: Sequence[Path]) -> str:
 def read_status(folder: Path) -> dict[str, Any]:
     """Read a job's status. ``state`` is "missing" if the job didn't end or its files are damaged."""
     try:
-        name = next((name for name in STATUS_FILES if (folder / name).exists()), STATUS)
-        status = json.loads((folder / name).read_text(encoding="utf-8"))
-        status["state"] = ENDS.get(name) or status["state"]
+        status = json.loads((folder / STATUS).read_text(encoding="utf-8"))
+        is_whole = status["state"] != "done" or has_metrics(folder)
     except (OSError, ValueError, KeyError, TypeError):
         return {"state": "missing"}
-    return status if status["state"] != "done" or has_metrics(folder) else {"state": "missing"}
+    return status if is_whole else {"state": "missing"}
 
 
 def has_metrics(folder: Path) -> bool:

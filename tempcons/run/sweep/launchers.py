@@ -6,12 +6,12 @@ import sys
 from concurrent.futures import ProcessPoolExecutor
 from typing import Any
 
+import cv2
 from omegaconf import DictConfig, flag_override
 
-from tempcons.base.runtime.cpu_quota import available_cpus
+from tempcons.base.settings.swept import sweep_arguments, swept_settings
 from tempcons.errors import ConfigError
 from tempcons.run.sweep.gpu import JOB_GPUS_ENV, visible_gpus
-from tempcons.run.sweep.names import sweep_arguments, swept_settings
 
 AUTOMATIC = 0  # the value of ``n_jobs`` that is replaced when the sweep starts
 JOBS_WITHOUT_GPU = 2
@@ -72,7 +72,7 @@ def _prepare_basic(config: DictConfig) -> None:
 
 def _prepare_joblib(config: DictConfig, job_count: int) -> int:
     """Choose and return the number of jobs that run at a time."""
-    cores = available_cpus()
+    cores = cv2.getNumberOfCPUs()
     gpus = _offer_gpus(config)
     count = config.hydra.launcher.n_jobs
     if count == AUTOMATIC:

@@ -15,6 +15,7 @@ from tempcons.base.settings.help import edits, program
 from tempcons.base.settings.hydra_internals import parse_overrides
 from tempcons.base.settings.quoting import CLIP
 from tempcons.base.settings.saved_run import find_saved_config, load_saved_run, read_when_written
+from tempcons.base.settings.swept import sweep_arguments, swept_settings
 from tempcons.errors import TempconsError
 from tempcons.run.nested_settings import flattened
 from tempcons.run.record import NOT_IN_KEY, affects_result, input_contents
@@ -33,13 +34,6 @@ def job_key(config: DictConfig) -> str:
     of_flow = [name for name in map(setting_name, typed) if is_within(name, "family.flow")]
     values = flattened(settings, keep_empty=True) | {name: contents[name] for name in contents.keys() & {CLIP}}
     return make_key("job", {"settings": values, "contents": contents, "origins": sorted([*defaults, *of_flow])})
-
-
-def swept_settings(arguments: Sequence[str]) -> list[str]:
-    """Return the names of the settings that have several values. A later argument replaces an earlier one."""
-    overrides = parse_overrides(arguments)
-    is_swept = {setting_name(str(override.input_line)): override.is_sweep_override() for override in overrides}
-    return [name for name in is_swept if is_swept[name]]
 
 
 def run_name(folder: Path) -> str | None:
@@ -62,11 +56,6 @@ def run_name(folder: Path) -> str | None:
     relevant = [override for override in overrides if affects_result(setting_name(override))]
     named = [override for override in relevant if setting_name(override) in swept] or relevant
     return ",".join(override.lstrip("+") for override in named) or None
-
-
-def sweep_arguments(grid: Mapping[str, Any] | None, task: Sequence[str]) -> list[str]:
-    """Return the ``setting=values`` arguments of a sweeper's grid, followed by those of the command line."""
-    return [*(f"{key}={value}" for key, value in (grid or {}).items()), *task]
 
 
 def sweep_folder(root: str, name: str | None, grid: Mapping[str, Any] | None, task: Sequence[str]) -> str:

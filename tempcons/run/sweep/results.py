@@ -11,13 +11,13 @@ import pandas as pd
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.settings.help import program
-from tempcons.base.settings.old_names import OUT_OF_DOMAIN_KINDS
 from tempcons.base.settings.quoting import CLIP
 from tempcons.base.settings.saved_run import SWEEP_FILE, read_saved_settings
 from tempcons.consistency.stage_names import COMPARISONS, CONTROLS, MOVED, SOURCE, STAGES, compared_videos
 from tempcons.errors import InputError
 from tempcons.networks.training.logger_settings import CURVES_FILE
 from tempcons.run.record import used_settings
+from tempcons.run.saved.earlier_releases import saved_domain
 from tempcons.run.sweep.clips import clip_columns
 from tempcons.run.sweep.folders import Folders, as_paths, is_sweep, root_of
 from tempcons.run.sweep.job import METRICS
@@ -160,11 +160,12 @@ def job_rows(study: Study, job: str, settings: str) -> Iterator[dict[str, Any]]:
     """Yield one row of :func:`read_metrics` for each method in a job's ``metrics.json``."""
     run = study.root / job
     saved = run / "config" / "config.yaml"  # a result that was saved from Python may lack it
-    config = read_saved_settings(saved) if saved.exists() else OmegaConf.create(used_settings(run))
+    used = used_settings(run)
+    config: Any = read_saved_settings(saved) if saved.exists() else OmegaConf.create(used)
     job_info = {
         "job": job,
         "edit": OmegaConf.select(config, "edit.name", default="codes"),
-        "domain": job_domain(run, config),
+        "domain": saved_domain(used if "domain" in used else config),
         "phase": config.phase,
         "clip": study.clips.get(job) or str(OmegaConf.select(config, CLIP, default="")),
         "seed": config.seed,
@@ -207,15 +208,6 @@ def gains_of_phases(methods: dict[str, Any]) -> dict[str, float]:
     errors = {name: values["e_warp"] for name, values in methods.items() if values.get("e_warp")}
     pairs = compared_videos(errors)
     return {f"change_{name}": errors[after] / errors[before] - 1 for name, (before, after) in pairs.items()}
-
-
-def job_domain(run: Path, config: DictConfig) -> str:
-    """Return the domain that a job ran in. Its manifest has it, or else the edit's ``kind`` tells it."""
-    settings = used_settings(run)
-    if "domain" in settings or "domain" in config:
-        return "out" if settings.get("domain", config.get("domain"))["name"] == "out" else "in"
-    kinds = {source.get("kind") for source in config.edit.values() if isinstance(source, DictConfig)}
-    return "out" if kinds & OUT_OF_DOMAIN_KINDS else "in"
 
 
 def read_curves(folder: Path, jobs: pd.DataFrame) -> dict[str, pd.DataFrame]:

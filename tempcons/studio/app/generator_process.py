@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from tempcons.api import compose
-from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.folders import folders_in
 from tempcons.studio.app.notes import forward_warnings
@@ -32,9 +31,8 @@ Arguments = tuple[str, ...]
 def prepare(arguments: Arguments) -> None:
     """Check the settings, fetch the generator, and import what the first edit needs."""
     config = compose(*arguments)
-    with uncollected_imports():
-        from tempcons.run.preflight import fetch_files
-        from tempcons.studio.app import editor  # noqa: F401
+    from tempcons.run.preflight import fetch_files
+    from tempcons.studio.app import editor  # noqa: F401
 
     fetch_files(config)
 

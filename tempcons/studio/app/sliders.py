@@ -5,7 +5,6 @@ from functools import cache
 
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import TARGET
-from tempcons.base.settings.migration import migrate_edit
 from tempcons.editing.editors import AdaptedGenerator, Direction, Mapper, Style
 
 # Title, and the lowest and highest strength at which three test faces still looked real, in the page's order.
@@ -46,7 +45,7 @@ class Slider:
 def sliders(family: str) -> list[Slider]:
     """List the edits that a family has without further settings, styles last."""
     is_style = {}
-    for values in map(migrate_edit, Catalogue().listing("edit").values()):
+    for values in Catalogue().listing("edit").values():
         source = values.get(family) or {}
         if source.get("weights") and source.get(TARGET) in EDITORS:
             is_style[values["name"]] = EDITORS[source[TARGET]].domain == "out"

@@ -14,7 +14,6 @@ from pathlib import Path
 from filelock import FileLock
 
 from tempcons.api import compose
-from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.events import subscribe
 from tempcons.base.runtime.new_files import write_json
 from tempcons.base.settings.cli import report_errors
@@ -27,8 +26,7 @@ IDLE = 19  # the niceness of a job that may use only idle cores
 
 def invert(*settings: str) -> None:
     """Invert a clip into the cache."""
-    with uncollected_imports():
-        from tempcons.studio.app.editor import open_editor
+    from tempcons.studio.app.editor import open_editor
 
     open_editor(compose(*settings))
 
@@ -36,8 +34,7 @@ def invert(*settings: str) -> None:
 def run(folder: str, *settings: str) -> None:
     """Run the pipeline into a folder."""
     config = compose(*settings)
-    with uncollected_imports():
-        from tempcons.run import pipeline
+    from tempcons.run import pipeline
 
     pipeline.run_pipeline(config, Path(folder))
 

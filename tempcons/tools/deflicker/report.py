@@ -15,7 +15,6 @@ from tempcons.base.frames import evenly_spaced, reduced_size
 from tempcons.base.runtime.machine import environment
 from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.streams import opencv_in_one_thread
-from tempcons.base.settings.old_names import STEADY_METRICS
 from tempcons.consistency.solver.pixels import energy, normalise_contrast
 from tempcons.run.metrics.table import cells
 from tempcons.run.report.page import SLICE_FRAMES, Video, templates, write_preview
@@ -50,7 +49,7 @@ def write_report(folder: Path, result: DeflickerResult, inputs: Mapping[str, Any
         write_preview(copies / f"{name}.mp4", watched, size, result.settings.fps, is_draft=True)
     metrics = measure(samples, pairs, follows_original=result.small.small_source is not None)
     for row in metrics.values():
-        row |= {old: row[new] for old, new in STEADY_METRICS.items()}
+        row |= {"e_warp": row["e_guided_1"], "e_long": row["e_guided_8"]}  # the names that a run's metrics have
     write_json(folder / "metrics.json", metrics)
     write_json(folder / "manifest.json", {**inputs, "environment": environment()})
     players = [Video.read(copies / f"{name}.mp4", title=TITLES[name]) for name in videos]

@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from tempcons.base.runtime import cpu_quota, free_memory
+from tempcons.base.runtime import free_memory
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="it reads Linux's files")
 
@@ -28,7 +28,6 @@ def test_the_smallest_limit_counts(tmp_path, monkeypatch, files, address_space, 
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(f"{text}\n", encoding="utf-8")
     monkeypatch.setattr(free_memory, "PROC", tmp_path)
-    monkeypatch.setattr(cpu_quota, "CGROUP_ROOT", tmp_path)
-    monkeypatch.setattr(cpu_quota, "OWN_CGROUPS", tmp_path / "self" / "cgroup")
+    monkeypatch.setattr(free_memory, "CGROUP_ROOT", tmp_path)
     monkeypatch.setattr(resource, "getrlimit", lambda _: (address_space or resource.RLIM_INFINITY, None))
     assert free_memory.free_memory() == free * KB

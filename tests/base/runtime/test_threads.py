@@ -6,7 +6,7 @@ import pytest
 import torch
 
 from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
-from tempcons.base.runtime.threads import AT_ONCE, in_threads, sum_in_threads
+from tempcons.base.runtime.threads import AT_ONCE, in_threads, limit_threads, sum_in_threads
 
 
 @pytest.fixture(params=[1, 2], autouse=True)
@@ -63,3 +63,13 @@ def test_opencv_gets_its_threads_back_when_the_last_context_ends():
         first.__exit__(None, None, None)
         assert cv2.getNumThreads() == 1
     assert cv2.getNumThreads() == before
+
+
+@pytest.mark.parametrize(("default", "requested", "expected"), [(64, None, 4), (1, None, 1), (64, 2, 2), (1, 16, 4)])
+def test_pytorch_gets_no_more_threads_than_the_quota(monkeypatch, default, requested, expected):
+    counts = [default]
+    monkeypatch.setattr("cv2.getNumberOfCPUs", lambda: 4)
+    monkeypatch.setattr("torch.get_num_threads", lambda: counts[-1])
+    monkeypatch.setattr("torch.set_num_threads", counts.append)
+    limit_threads(requested)
+    assert counts[-1] == expected

@@ -13,9 +13,10 @@ from sweep_app import write_results
 
 import tempcons
 from tempcons.base.settings.hydra_internals import expand_jobs
+from tempcons.base.settings.swept import swept_settings
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.config import Config
-from tempcons.run.sweep.names import setting_name, swept_settings
+from tempcons.run.sweep.names import setting_name
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_plots")]
 

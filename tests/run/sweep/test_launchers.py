@@ -28,7 +28,7 @@ pytestmark = pytest.mark.filterwarnings(r"ignore:\s*'hydra/launcher/")  # as run
 def machine(tmp_path, monkeypatch):
     """Four GPUs and twelve cores."""
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
-    monkeypatch.setattr(launchers, "available_cpus", lambda: 12)
+    monkeypatch.setattr("cv2.getNumberOfCPUs", lambda: 12)
     monkeypatch.setattr(launchers, "START_METHOD", "fork", raising=False)  # the new process has the simulated cards too
     with preserve_environment():
         os.environ["CUDA_VISIBLE_DEVICES"] = "2,3,5,7"

@@ -20,10 +20,11 @@ from omegaconf import OmegaConf
 from tempcons.base.cache import write_json
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.origin import Origin
+from tempcons.base.settings.swept import sweep_arguments
 from tempcons.errors import ConfigError
 from tempcons.run.sweep import callback, job
 from tempcons.run.sweep.gpu import SLURM_ID_VARIABLES, reserve_gpu
-from tempcons.run.sweep.names import job_key, sweep_arguments, sweep_folder
+from tempcons.run.sweep.names import job_key, sweep_folder
 from tempcons.run.sweep.results import count_states, read_jobs
 
 pytestmark = pytest.mark.slow

@@ -18,30 +18,20 @@ from omegaconf import OmegaConf
 
 from tempcons.base.settings.argument import Argument, setting_name
 from tempcons.base.settings.cli import SWEEP_FLAGS, compose_overrides
-from tempcons.base.settings.components import TARGET
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import expand_jobs
-from tempcons.base.settings.migration import is_gone, renew, with_current_targets
-from tempcons.base.settings.old_names import (
-    CHOICES,
-    FITTED_NOISE,
-    FORMER_DEFAULTS,
-    INVERSIONS,
-    NOT_RESTORED,
-    SINCE_MOBILE_PTI,
-    SINCE_UPDATES_FOLLOW_WEIGHTS,
-)
 from tempcons.base.settings.per_person import SHARED
 from tempcons.base.settings.quoting import FILES, WEIGHTS, override_values, quoted
 from tempcons.base.settings.saved_run import SavedRun, find_saved_config, load_saved_run
+from tempcons.base.settings.swept import swept_settings
 from tempcons.errors import ConfigError
 from tempcons.networks.weights.registry import is_path
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.nested_settings import flattened, format_value
 from tempcons.run.record import NOT_IN_KEY
-from tempcons.run.sweep.names import swept_settings
-from tempcons.run.sweep.saved_code import check_search_path, check_targets
+from tempcons.run.saved.earlier_releases import translated
+from tempcons.run.saved.foreign_code import check_search_path, check_targets
 
 CACHE = "output.cache"
 FOLDER_FLAG = re.compile(r"(?P<flag>--config-path|-cp|--config-dir|-cd)(=(?P<folder>.*))?")
@@ -86,7 +76,7 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     Raises:
         TempconsError: the folder has no settings, they name code that isn't allowed, or a change is invalid.
     """
-    saved = load_saved_run(folder)
+    saved = translated(load_saved_run(folder))
     if not (is_trusted := ALLOW_FLAG in changes):
         check_search_path(saved)
     changes = [change for change in changes if change != ALLOW_FLAG]
@@ -99,11 +89,7 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
         typed = [argument for argument in typed if argument != "edit=words"]  # another text for the same edit
     changed = [setting_name(argument) for argument in typed]
 
-    overrides = [_with_moved_files(override, saved) for override in renew(_overrides_that_ran(saved))]
-    fitted_noise = _fitted_noise_settings(saved)
-    overrides = [*_without(overrides, fitted_noise), *_former_updates(saved)]
-    if "inversion.noise=null" in saved.overrides:
-        overrides.append("inversion.detail=false")
+    overrides = [_with_moved_files(override, saved) for override in saved.overrides]
     before = _first_job(overrides, saved)
     if choices := _changed_choices(saved, overrides, before["hydra"]["runtime"]["choices"]):
         overrides = [*choices, *overrides]
@@ -112,11 +98,9 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     after = before if [*kept, *typed] == overrides else _first_job([*kept, *typed], saved)
     # A group such as recipe sets values under other names than its own.
     changed += [name for name, _ in _differences(before, after)]
-    skipped = [*changed, *swept_settings(overrides), *NOT_IN_KEY, *_replaced_groups(saved), "edit.description"]
-    skipped += [*NOT_RESTORED, *fitted_noise]
-    restored = [override for _, override in _differences(*with_current_targets([saved.values, before]))]
-    restored = [override for override in restored if not override.endswith(FORMER_DEFAULTS)]
-    restored = renew(_without([*restored, *_moved_files(saved)], skipped))
+    skipped = [*changed, *swept_settings(overrides), *NOT_IN_KEY, "edit.description"]
+    restored = [override for _, override in _differences(saved.values, before)]
+    restored = _without([*restored, *_moved_files(saved)], skipped)
     restored += _as_upper_limits(restored, changed)
     if not {"output", CACHE} & set(changed):
         restored += _saved_cache(saved, after["output"]["cache"])
@@ -154,61 +138,14 @@ def _changed_choices(saved: SavedRun, overrides: Sequence[str], today: dict[str,
     """Return ``GROUP=OPTION`` for the groups whose default was another than ``today`` when the run was made."""
     choices = {group: option for group, option in saved.runtime.get("choices", {}).items() if group in today}
     different = [f"{group}={option}" for group, option in choices.items() if option and option != today[group]]
-    return renew(_without(different, ["hydra", *map(setting_name, overrides)]))
-
-
-def _replaced_groups(saved: SavedRun) -> list[str]:
-    """Return the settings of networks and methods that have been replaced; their values don't suit the successors."""
-    family = saved.values.get("family", {}).get("name")
-    if family in CHOICES["family"]:
-        return ["family", "inversion", f"edit.{family}"]
-    return ["inversion"] if _ran_joint_for_pti(saved) else []
-
-
-def _ran_joint_for_pti(saved: SavedRun) -> bool:
-    """Whether the settings name PTI, and come from a release that ran the joint inversion in its place."""
-    inversion = with_current_targets(saved.values.get("inversion", {}))
-    names_pti = inversion.get("name") == "pti" or inversion.get(TARGET) == INVERSIONS["pti"]
-    family = saved.values.get("family", {}).get("name")
-    is_mobile = CHOICES["family"].get(family, family) == "mobile"
-    return names_pti and is_mobile and SINCE_MOBILE_PTI.isdisjoint(flattened(saved.values))
-
-
-def _overrides_that_ran(saved: SavedRun) -> list[str]:
-    if not _ran_joint_for_pti(saved) or "inversion" in swept_settings(saved.overrides):
-        return saved.overrides
-    choosing = ("inversion", "inversion.name", f"inversion.{TARGET}")
-    others = [override for override in saved.overrides if setting_name(override) not in choosing]
-    return ["inversion=joint", *others]
-
-
-def _fitted_noise_settings(saved: SavedRun) -> list[str]:
-    """Return the names of the settings that fitted noise maps had, and say so if the run has fitted any."""
-    inversion = saved.values.get("inversion", {})
-    in_pivotal = bool((inversion.get("pivotal") or {}).get("noise_sizes"))  # their place in the first releases
-    names = [*FITTED_NOISE, *(["inversion.pivotal"] if in_pivotal else [])]
-    if in_pivotal or "noise" in inversion or _without(saved.overrides, names) != saved.overrides:
-        message = "inversion.noise and noise_lr are dropped: inversion=joint gives each frame its own noise maps now"
-        print(f"{message}, so the frames will differ from the saved ones", file=sys.stderr)
-    return names
-
-
-def _former_updates(saved: SavedRun) -> list[str]:
-    """Return the override that keeps the family's updates, which an earlier release gave to any RAFT's weights."""
-    values = flattened(saved.values)
-    typed = set(map(setting_name, saved.overrides))
-    if SINCE_UPDATES_FOLLOW_WEIGHTS in values or saved.values.get("flow") or typed & {"flow", "family.flow.updates"}:
-        return []
-    has_other_weights = "family.flow.weights" in typed or values.get("family.flow.weights") not in (None, "flow")
-    updates = values.get("family.flow.updates")
-    return [f"family.flow.updates={updates}"] if has_other_weights and updates else []
+    return _without(different, ["hydra", *map(setting_name, overrides)])
 
 
 def _differences(wanted: dict[str, Any], actual: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, str]]:
     """Yield the name of each setting that differs in ``actual``, and the override that gives it the wanted value."""
     for key, value in wanted.items():
         name = f"{prefix}{key}"
-        if is_gone(name) or name == "hydra":
+        if name == "hydra":
             continue
         if isinstance(value, dict) and isinstance(actual.get(key), dict):
             yield from _differences(value, actual[key], f"{name}.")

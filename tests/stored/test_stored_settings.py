@@ -12,20 +12,20 @@ from command_line import train
 from composed import parsed
 from omegaconf import OmegaConf
 from sweeps import write_job
+from tempcons.base.settings.migration import renew
+from tempcons.base.settings.old_names import EDITORS
 from tiny import ROOT
 
 import tempcons
 from tempcons.base.cache import write_json
 from tempcons.base.settings.cli import CONF
-from tempcons.base.settings.migration import renew
-from tempcons.base.settings.old_names import EDITORS
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.saved_run import save_run
 from tempcons.commands.sweep import main
 from tempcons.editing.inversion.methods import PTI, Joint
 from tempcons.run.arguments import compose
 from tempcons.run.config import parse
-from tempcons.run.sweep.repeat import repeat_arguments
+from tempcons.run.saved.repeat import repeat_arguments
 
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::DeprecationWarning")]
 

@@ -1,0 +1,1 @@
+"""Runs again what a folder has saved, and reads the folders of earlier releases."""
