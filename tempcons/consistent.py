@@ -19,10 +19,12 @@ from tempcons.base.runtime.run_files import REPORT, RESULT_FILE, files_of_stored
 from tempcons.errors import InputError
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
+    import torch
     from torch import Tensor, nn
 
     from tempcons.consistency.driver import Phases
-    from tempcons.consistency.setup.method import Outcome
+    from tempcons.consistency.outcome import Outcome
+    from tempcons.consistency.result_file import StoredResult
     from tempcons.networks.image_generator import Sampler
 
 
@@ -159,23 +161,36 @@ def make_consistent(
         >>> result = tempcons.make_consistent(generator, codes)  # doctest: +SKIP
         >>> result.metrics["e_warp_reduction"]  # doctest: +SKIP
     """
+    from tempcons.consistency.result_file import StoredResult
     from tempcons.consistency.setup.method import set_up
     from tempcons.networks.device import explain_memory
-    from tempcons.networks.module_generator import unwrapped
-    from tempcons.networks.render import render_images
+    from tempcons.networks.training.run_log import RunLog
 
     method = set_up(generator, codes, settings, source, sample_codes)
-    folder = new_folder(method.settings["output"]["root"], "consistent")
-    with explain_memory(method.phases.trainer.name, has_own_codes=True), method.open_log(folder) as run_log:
+    loggers = method.settings.logger
+    folder = new_folder(method.settings.composed["output"]["root"], "consistent")
+    if loggers:  # otherwise only a callback may need it
+        folder.mkdir(parents=True, exist_ok=True)
+    with (
+        explain_memory(method.settings.trainer.name, has_own_codes=True),
+        RunLog(loggers, folder, method.settings.composed) as run_log,
+    ):
         outcome = method.run(run_log)
-        run_log.log_results(outcome.metrics, {})
-    tuned = unwrapped(outcome.last.generator)
-    refined = outcome.last.codes.to(codes.device)
-    frames = render_images(tuned, refined, method.family.device)
-    flows = outcome.flows
-    if flows is not None:
-        flows = flows.to(codes.device)
-    return Consistent(refined, tuned, frames, outcome.metrics, outcome.direct.frame_ids.tolist(), outcome, flows)
+        outcome.log(run_log, outcome.metrics, {})
+    result = StoredResult.of("codes", outcome.last, outcome.direct.frame_ids, outcome.metrics)
+    return _rendered(result, codes.device, method.phases.networks.device, outcome)
+
+
+def _rendered(
+    result: StoredResult, device: torch.device, renderer: torch.device, origin: Outcome | Path | None
+) -> Consistent:
+    """Render a result on one device, and return it on another."""
+    from tempcons.networks.render import render_images
+
+    codes = result.codes.to(device)
+    frames = render_images(result.generator, codes, renderer)
+    flows = None if result.flows is None else result.flows.to(device)
+    return Consistent(codes, result.generator, frames, dict(result.metrics), list(result.frame_ids), origin, flows)
 
 
 @preserve_training_state()
@@ -197,16 +212,12 @@ def load(folder: str | Path, generator: nn.Module | str | Path | None = None, la
     """
 
     from tempcons.consistency.result_file import read_result
-    from tempcons.networks.render import device_of, render_images
+    from tempcons.networks.render import device_of
 
     device = device_of(generator)
     folder = Path(folder).expanduser()
     stored = read_result(folder, generator, layer, device)
-    codes = stored.codes.to(device)
-    frames = render_images(stored.generator, codes, codes.device)
-    origin = folder.resolve() if stored.metrics else None
-    flows = None if stored.flows is None else stored.flows.to(device)
-    return Consistent(codes, stored.generator, frames, dict(stored.metrics), list(stored.frame_ids), origin, flows)
+    return _rendered(stored, device, device, folder.resolve() if stored.metrics else None)
 
 
 @preserve_training_state()

@@ -264,7 +264,7 @@ def test_a_setting_invalidates_the_first_stage_that_reads_it(base, setting, step
 @pytest.mark.parametrize("edit", ["older", "surprised", "nada_sketch"])
 def test_the_ablation_is_the_delivered_video_without_the_phases(base, edit, monkeypatch):
     rows = read(base.run(f"{edit}_ablated", f"edit={edit}"), "metrics.json")["full_frames"]
-    monkeypatch.setattr("tempcons.run.cached_phases.CachedPhases.run", lambda *arguments: {})
+    monkeypatch.setattr("tempcons.consistency.driver.Phases.run", lambda *arguments: {})
     skipped = read(base.run(f"{edit}_skipped", f"edit={edit}"), "metrics.json")["full_frames"]
     assert list(rows) == ["source", "direct", "result"]
     assert rows["direct"] == skipped["result"] != rows["result"]

@@ -10,14 +10,13 @@ import torch
 from composed import parsed
 from tiny import ROOT
 
+from experiments.one_person import edit_alone
 from tempcons.base.cache import Cache
 from tempcons.faces import mesh
 from tempcons.faces.raster import silhouette
 from tempcons.networks.context import Context
 from tempcons.networks.family import load_family
 from tempcons.run.person import invert_person
-from tempcons.run.pipeline import edit_consistently
-from tempcons.run.stages.each_person import composite_person
 from tempcons.video.clip import read_clip
 
 FOLDER = ROOT.parent / "shared" / "data" / "inputs" / "footage"
@@ -37,7 +36,7 @@ def deliver(tmp_path_factory):
         config = parsed(f"clip.path={FOLDER}/{name}.mp4", "trainer=cpu", "inversion.codes.steps=8", *settings)
         config = replace(config, phase="direct")
         person = invert_person(config, read_clip(config.clip, context.cache), context)
-        return person, composite_person(config, person, person.clip, context, edit_consistently).clip
+        return person, edit_alone(config, person, context).clip
 
     def frame(name, index, edit="nada_pixar", *settings):
         person, clip = edited(name, f"edit={edit}", *settings)

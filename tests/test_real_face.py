@@ -8,6 +8,7 @@ import pytest
 import torch
 from composed import parsed
 
+from experiments.one_person import edit_alone
 from tempcons.api import compose
 from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames
@@ -19,9 +20,7 @@ from tempcons.faces.tracking.survey import survey_clip
 from tempcons.networks.context import Context
 from tempcons.networks.family import load_family
 from tempcons.run.metrics.delivered import FaceScorer
-from tempcons.run.person import edit_person, invert_person
-from tempcons.run.pipeline import edit_consistently
-from tempcons.run.stages.each_person import composite_person
+from tempcons.run.person import invert_person
 from tempcons.run.stages.editors import check_results
 from tempcons.studio.app.editor import FrameEditor
 from tempcons.studio.prompts import checks as prompt_check
@@ -47,7 +46,7 @@ def person(context):
 
 def edited_frames(person, context, edit):
     config = replace(parsed(*SETTINGS, f"edit={edit}"), phase="direct")
-    return composite_person(config, person, person.clip, context, edit_consistently).clip.frames
+    return edit_alone(config, person, context).clip.frames
 
 
 def scores(person, frames):
@@ -126,7 +125,7 @@ def test_editing_all_faces_fails_on_a_clip_without_faces(person, context):
 
 def test_a_prompt_about_the_hairs_colour_changes_no_face(person, context):
     config = replace(compose("edit=blue hair"), phase="direct")
-    edited = edit_person(person, config.edit, config.stitch, lambda layer: None, person.clip, context)
+    edited = edit_alone(config, person, context)
     change = edited.clip.frames.take(0).astype(np.float32) - person.clip.frames.take(0)
     face = silhouette(person.geometry.points[0], change.shape[:2]) > 0.5
     assert np.abs(change[face]).mean() < 2

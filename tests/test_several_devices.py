@@ -21,11 +21,11 @@ from tiny_family import face_frames
 from videos import encode
 
 from tempcons.base.frames import PACKED
+from tempcons.consistency.driver import Phases
 from tempcons.consistency.settings import LossConfig, PhaseSettings
 from tempcons.errors import ConfigError
 from tempcons.networks.training.processes import SpawnedDDP, TrainingProcessError
 from tempcons.run import pipeline
-from tempcons.run.cached_phases import CachedPhases
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("fork_server")]
 
@@ -69,14 +69,14 @@ def test_an_error_in_a_worker_process_keeps_its_type_and_message(tmp_path):
     edited = tiny_edited()
     recipe = tiny_recipe(phase2=PhaseSettings(1e30, 1, steps=1))
     with pytest.raises(ConfigError, match="training diverged in epoch 1"):
-        CachedPhases.of(edited, recipe, small_context(tmp_path, trainer=replace(CPU, devices=2))).run("generator")
+        Phases.of(edited, recipe, small_context(tmp_path, trainer=replace(CPU, devices=2))).run("generator")
 
 
 def test_an_unexpected_error_in_a_worker_process_is_named_in_one_line(tmp_path):
     recipe = tiny_recipe(losses={"faulty": LossConfig.of(FaultyLoss, 1.0)})
     context = small_context(tmp_path, trainer=replace(CPU, devices=2))
     with pytest.raises(TrainingProcessError, match=r"^ZeroDivisionError: only on the second device$"):
-        CachedPhases.of(tiny_edited(), recipe, context).run("generator")
+        Phases.of(tiny_edited(), recipe, context).run("generator")
 
 
 def test_what_the_processes_hand_back_at_their_end_does_not_grow_with_the_metrics():

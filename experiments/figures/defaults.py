@@ -6,8 +6,7 @@ from typing import Any
 
 from experiments.table import markdown
 from tempcons.api import compose
-from tempcons.consistency.plan import plan_phase
-from tempcons.run.nested_settings import flattened
+from tempcons.base.settings.nested import flattened
 
 RUNS = {
     "sketch": ["edit=nada_sketch"],
@@ -34,11 +33,10 @@ def format_defaults() -> str:
 def defaults_of(settings: list[str]) -> dict[str, str]:
     """Return the values of the recipe that a run's measured layer has, and the rate that results for phase 1."""
     config = compose(*settings)
-    recipe = config.measured_recipe
-    values = flattened({"domain": config.domain} | asdict(recipe))
+    plan = config.expected_plan
+    values = flattened({"domain": config.domain} | asdict(plan.recipe))
     texts = {f"`{name}`": _as_text(value) for name, value in values.items() if name not in LEFT_OUT}
-    plan = plan_phase("phase1", recipe, config.phase_input, config.trainer)
-    return texts | {"phase 1 thus trains at": _as_text(plan.settings.lr)}
+    return texts | {"phase 1 thus trains at": _as_text(plan.phases["phase1"].settings.lr)}
 
 
 def _as_text(value: Any) -> str:

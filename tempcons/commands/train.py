@@ -30,7 +30,8 @@ from tempcons.run.agent import warn_unless_online
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.hydra_files import files_of_single_run
 from tempcons.run.saved.repeat import resolve_config_folders
-from tempcons.run.sweep.job import name_after_settings, run, run_job
+from tempcons.run.start import run
+from tempcons.run.sweep.job import name_after_settings, run_job
 from tempcons.run.sweep.search import Objectives
 
 ROOT_PACKAGE = "_global_"  # Hydra's name for the whole configuration
@@ -46,7 +47,7 @@ def train(config: DictConfig) -> Objectives | None:
     folder = Path(HydraConfig.get().runtime.output_dir)
     if HydraConfig.get().mode == RunMode.MULTIRUN:
         return run_job(config, folder)
-    from tempcons.run.sweep.grid import check_single_clip  # loads the video libraries
+    from tempcons.run.clip_sets import check_single_clip  # loads the video libraries
 
     with report_errors(), files_of_single_run(config, folder):
         check_single_clip(config, HydraConfig.get(), _typed_arguments)
@@ -65,7 +66,7 @@ def print_job_settings(flags: Namespace) -> None:
     Raises:
         ConfigError: there is no setting or group named ``flags.package``.
     """
-    from tempcons.consistency.plan import TRAINED, plan_phase  # slow to import
+    from tempcons.consistency.plan import TRAINED  # slow to import
     from tempcons.consistency.settings import RECIPE
     from tempcons.networks.training.settings import computes_on_gpu
     from tempcons.run.config import parse
@@ -81,11 +82,11 @@ def print_job_settings(flags: Namespace) -> None:
     with suppress(ConfigError):  # settings that are missing or wrong are still shown
         config = OmegaConf.create(settings_of_run(composed, origin, computes_on_gpu(composed)))
         settings = parse(composed, origin)
-        used = settings.composed
+        plan = settings.expected_plan
+        used = settings.composed | plan.recipe.differences_from(settings.measured_recipe)
         for phase in TRAINED[settings.phase] if settings.layer_kinds and not settings.draft else ():
-            plan = plan_phase(phase, settings.measured_recipe, settings.phase_input, settings.trainer)
             if package in (None, ROOT_PACKAGE, phase):
-                plans.append(f"# {phase} trains with: {plan.describe()}")
+                plans.append(f"# {phase} trains with: {plan.phases[phase].describe()}")
         config.update({name: used[name] for name in (*RECIPE, "compare", "domain") if name in used})
     is_whole = package in (None, ROOT_PACKAGE)
     shown = config if is_whole else OmegaConf.select(config, str(package))

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Literal, Self, get_args
+from typing import TYPE_CHECKING, Any, Literal, Self, get_args
 
 import numpy as np
 
@@ -111,6 +111,10 @@ class EditedVideo(Rendering):
         """The position of the anchor that is nearest to the middle of the clip."""
         middle = (len(self.frame_ids) - 1) / 2
         return min((window.anchor for window in self.windows), key=lambda anchor: abs(anchor - middle))
+
+    def method_fields(self) -> dict[str, Any]:
+        """Return the fields that the method can read. A subclass's differ between runs that can share their phases."""
+        return {item.name: getattr(self, item.name) for item in fields(EditedVideo) if item.compare}
 
     def window_shares(self, position: int) -> dict[AnchorWindow, float]:
         """Return the windows that hold a frame, with weights that cross-fade where they overlap and add up to 1."""

@@ -4,16 +4,17 @@ This module can be imported without PyTorch, so that a plan can be printed befor
 """
 
 import math
+from collections.abc import Collection
 from dataclasses import dataclass, replace
 from typing import Any
 
 from tempcons.consistency.additions.patches import CELLS, patch_side
 from tempcons.consistency.edited_video import ALL_LEVELS, Domain, Level
-from tempcons.consistency.settings import MOTION_WARM_UP_STEPS, RATES, MapperInit, PhaseSettings, Recipe
+from tempcons.consistency.settings import MOTION_WARM_UP_STEPS, PHASE_NAMES, RATES, MapperInit, PhaseSettings, Recipe
 from tempcons.networks.training.settings import GROWTH_FRAMES, TrainerConfig, steps_for, warm_up_steps
 
 # The phases that train, for each value of the setting ``phase``.
-TRAINED = {
+TRAINED: dict[str, tuple[str, ...]] = {
     "direct": (),
     "latent": ("phase1",),
     "generator": ("phase2",),
@@ -101,15 +102,36 @@ class PhasePlan:
         return ", ".join([self.describe_length(), *rates, f"patch {self.settings.patch:g}", *start])
 
 
-def plan_phase(
-    phase: str, recipe: Recipe, video: PhaseInput, trainer: TrainerConfig, has_own_mapper: bool = False
-) -> PhasePlan:
-    """Decide the start, the devices, the learning rates, the patch and the steps of "phase1" or "phase2".
+@dataclass(frozen=True)
+class Plan:
+    """What both phases train with on one video."""
+
+    video: PhaseInput
+    recipe: Recipe  # with the start and the motion step that suit the video
+    phases: dict[str, PhasePlan]
+
+    def record(self, trained: Collection[str]) -> dict[str, Any]:
+        """Return the plans of some phases as plain values, and whether a motion step follows them."""
+        records: dict[str, Any] = {name: self.phases[name].record() for name in trained}
+        return records | {"motion_step": bool(records) and self.recipe.residual_motion}
+
+
+def make_plan(recipe: Recipe, video: PhaseInput, trainer: TrainerConfig, has_own_mapper: bool = False) -> Plan:
+    """Decide the start and the motion step, and each phase's devices, learning rates, patch and steps.
 
     Args:
         has_own_mapper: phase 1 trains a given network instead of the recipe's, which doesn't start at the calm codes.
     """
-    recipe = possible_recipe(recipe, video)
+    is_wanted = not video.keeps_motion if recipe.residual_motion is None else recipe.residual_motion
+    start = _possible_start(recipe, video.can_follow_source)
+    recipe = replace(recipe, mapper_init=start, residual_motion=is_wanted and video.can_follow_source)
+    phases = {phase: _plan_phase(phase, recipe, video, trainer, has_own_mapper) for phase in PHASE_NAMES}
+    return Plan(video, recipe, phases)
+
+
+def _plan_phase(
+    phase: str, recipe: Recipe, video: PhaseInput, trainer: TrainerConfig, has_own_mapper: bool
+) -> PhasePlan:
     settings: PhaseSettings = getattr(recipe, phase)
     if phase == "phase1" and recipe.mapper != "levels" and settings.is_divided:
         # SGD trains these mappers for few steps. Divided among devices, they would hardly leave their warm-up, and at a
@@ -136,13 +158,6 @@ def plan_phase(
     recipe = replace(recipe, phase1=settings) if phase == "phase1" else replace(recipe, phase2=settings)
     steps = _optimiser_steps(settings, trainer) if video.pairs is not None or settings.repeat_pairs else None
     return PhasePlan(phase=phase, recipe=recipe, trainer=trainer, passes=passes, steps=steps)
-
-
-def possible_recipe(recipe: Recipe, video: PhaseInput) -> Recipe:
-    """Return a recipe with the start and the motion step that suit a video."""
-    is_wanted = not video.keeps_motion if recipe.residual_motion is None else recipe.residual_motion
-    start = _possible_start(recipe, video.can_follow_source)
-    return replace(recipe, mapper_init=start, residual_motion=is_wanted and video.can_follow_source)
 
 
 def _possible_start(recipe: Recipe, can_follow_source: bool) -> MapperInit:

@@ -27,12 +27,14 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+import numpy as np
 import torch
 from safetensors.torch import save
 from torch import Tensor, nn
 
 from tempcons.base.runtime.new_files import write_atomically
 from tempcons.base.runtime.run_files import RESULT_FILE
+from tempcons.consistency.edited_video import Rendering
 from tempcons.errors import InputError
 from tempcons.networks.clip_detail import DetailedGenerator
 from tempcons.networks.family import load_generator_file, load_published
@@ -40,6 +42,7 @@ from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.module_checks import are_equal
 from tempcons.networks.module_copy import copy_of
+from tempcons.networks.module_generator import unwrapped
 from tempcons.networks.render import device_of, render_images
 from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.networks.weights.run_result import (
@@ -69,6 +72,12 @@ class StoredResult:
     frame_ids: Sequence[int]
     metrics: Mapping[str, float] = field(default_factory=dict)
     flows: Tensor | None = None  # (T, 2, G, G) of the motion step, for the generator's own images
+
+    @classmethod
+    def of(cls, name: str, result: Rendering, frame_ids: np.ndarray, metrics: Mapping[str, float]) -> "StoredResult":
+        """Take the user's own module and images from a result of the phases. The flows are rounded as in a file."""
+        flows = None if result.flows is None else result.generator.own_flows(result.flows).half().float()
+        return cls(name, result.codes, unwrapped(result.generator), frame_ids.tolist(), metrics, flows)
 
 
 def write_results(

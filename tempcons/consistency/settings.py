@@ -55,7 +55,7 @@ class LossConfig:
 
 @dataclass(frozen=True)
 class PhaseSettings:
-    """Optimiser settings of one phase. :func:`~tempcons.consistency.plan.plan_phase` adapts them to a run."""
+    """Optimiser settings of one phase. :func:`~tempcons.consistency.plan.make_plan` adapts them to a run."""
 
     lr: float  # learning rate of Adam, or of the SGD that trains the mappers "motion" and "frames"
     epochs: int  # an epoch is one pass over the pairs, unless ``steps`` gives its length

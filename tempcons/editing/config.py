@@ -66,6 +66,8 @@ class EditConfig:
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
     protected_region: Literal["face", "upper_face"] | None = None  # what a replacement leaves as it is
     span: Span = field(default_factory=Span)  # when the edit is visible in the video; a stack has one span
+    # The settings within ``edit`` that a single edit was built from.
+    read: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
 
     def __post_init__(self) -> None:
         check_length("edit.source", self.source)

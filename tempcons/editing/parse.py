@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,7 @@ from tempcons.base.settings.folders import make_importable
 from tempcons.base.settings.typed import build_dataclass, settings_of
 from tempcons.editing.config import TIMES, EditConfig, EditSource
 from tempcons.editing.editor import Editor
+from tempcons.editing.editor_settings import FileEditor
 from tempcons.errors import ConfigError, near_names
 from tempcons.video.span import Span
 
@@ -81,7 +83,13 @@ def _parse_single(values: dict[str, Any], family: str, catalogue: Catalogue, whe
     edit_values = {"name": type(definition["editor"]).__name__} | edit_values
     edit_values["definition"] = build_dataclass(EditSource, definition, where)
     extended = extension.load() if extension.is_needed_by(values) else None
-    return build_dataclass(extended.StudioEdit if extended else EditConfig, edit_values, where)
+    edit = build_dataclass(extended.StudioEdit if extended else EditConfig, edit_values, where)
+    of_editor = {*settings, *definition, *component.parameters()}
+    if isinstance(edit.editor, FileEditor) and not edit.editor.uses_file:
+        of_editor.discard("file")
+    of_edit = edit_values.keys() - {"source", "target"} | ({"target"} if edit.layer == "auto" else set())
+    read = {*of_edit, *(of_editor & values.keys()), *(f"{family}.{name}" for name in of_editor)}
+    return replace(edit, read=frozenset(read))
 
 
 def _check_names(names: set[str], component: Component, where: str) -> None:

@@ -15,14 +15,13 @@ from tempcons.base.cache import component_key
 from tempcons.base.settings.components import Component
 from tempcons.errors import ConfigError
 from tempcons.networks.detail_encoder import DetailEncoder
-from tempcons.networks.flow import FlowNetwork
+from tempcons.networks.flow import FlowNetwork, move_networks
 from tempcons.networks.generator import FaceGenerator, require_stylegan
 from tempcons.networks.image_generator import ImageGenerator, Sampler
 from tempcons.networks.mobile_stylegan import CHANNELS, MobileStyleGAN
 from tempcons.networks.module_generator import ModuleGenerator, sample_count
 from tempcons.networks.perceptual import FeatureDistance
-from tempcons.networks.phase_networks import PhaseNetworks
-from tempcons.networks.thumbnail import ThumbnailHead
+from tempcons.networks.thumbnail import ThumbnailHead, Thumbnails
 from tempcons.networks.weights import layouts, registry
 from tempcons.networks.weights.assets import list_assets, load_asset
 from tempcons.networks.weights.fetch import fetch_packaged
@@ -62,7 +61,7 @@ Records = list[dict[str, str]]
 
 
 @dataclass(frozen=True, kw_only=True)
-class Family(PhaseNetworks):
+class Family:
     """The loaded networks of a family, frozen and in evaluation mode. Stages tune copies of them."""
 
     name: str
@@ -71,7 +70,16 @@ class Family(PhaseNetworks):
     encoder: nn.Module | None
     detail_encoder: DetailEncoder | None = None  # only the default generator has one
     mean_code: Tensor  # (L, D)
-    records: list[dict[str, str]]  # name, sha256 and licence of every weight file used
+    sample_codes: Sampler  # samples the codes W_z of Eq. 7
+    alpha_interp: float  # step length of the local regularisation, in the units of the codes
+    perceptual: FeatureDistance
+    flow: FlowNetwork  # the flow of the losses
+    flow_size: int  # side in px at which training computes flow
+    measuring_flow: FlowNetwork  # the flow of the metrics
+    second_flow: FlowNetwork | None = None  # the flow of a second column of warping errors
+    thumbnail_head: ThumbnailHead | None = None  # head of the low-resolution proxy, if the generator has one
+    device: torch.device  # the device to compute on
+    records: list[dict[str, str]]  # name, sha256 and licence of each weight file
     keys: dict[str, Any]  # the contribution of each network to cache keys
 
     @property
@@ -87,9 +95,30 @@ class Family(PhaseNetworks):
         """Return the entries of :attr:`keys` that a stage depends on, to be merged with its other inputs."""
         return {"family": {part: self.keys[part] for part in parts}}
 
+    def has_proxy(self, generator: ImageGenerator) -> bool:
+        """Return whether phase 1 can train on a generator's low-resolution proxy, which the flow must not exceed."""
+        has_head = self.thumbnail_head is not None and isinstance(generator, MobileStyleGAN)
+        return has_head and self.flow_size <= Thumbnails.size
+
+    def thumbnails(self, generator: ImageGenerator) -> Thumbnails | None:
+        """Return the low-resolution proxy of a generator, or None if it has none."""
+        if self.thumbnail_head is None or not isinstance(generator, MobileStyleGAN):
+            return None
+        return Thumbnails(generator, self.thumbnail_head)
+
     @property
     def movable(self) -> list[object]:
-        return [*super().movable, self.generator]
+        """The networks that stages expect on the device."""
+        return [self.flow, self.measuring_flow, self.second_flow, self.perceptual, self.generator]
+
+    def to_device(self) -> None:
+        """Move the networks to the device. Lightning leaves them on the CPU after a fit."""
+        move_networks(self.device, *self.movable)
+
+    def leave_device(self) -> None:
+        """Move the networks to the CPU, and hand the GPU memory that PyTorch has cached to other processes."""
+        move_networks("cpu", *self.movable)
+        torch.cuda.empty_cache()
 
 
 def load_family(

@@ -5,9 +5,9 @@ import logging
 import re
 from typing import Any
 
+from tempcons.base.settings.nested import flattened, format_value
 from tempcons.base.settings.quoting import quoted
 from tempcons.networks.training.logger_settings import MODE_ALIASES
-from tempcons.run.nested_settings import flattened, format_value
 
 log = logging.getLogger(__name__)
 

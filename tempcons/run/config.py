@@ -16,7 +16,7 @@ from tempcons.base.settings.recipes import choose_domain, plain_values, resolve_
 from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import build_dataclass, settings_of
 from tempcons.compositing.settings import ON_MESH, LayerKind, StitchConfig
-from tempcons.consistency.plan import PhaseInput, possible_recipe
+from tempcons.consistency.plan import PhaseInput, Plan, make_plan
 from tempcons.consistency.settings import PHASE_NAMES, RECIPE, Recipe, build_recipe
 from tempcons.consistency.setup.method_settings import MethodSettings, build_method_settings
 from tempcons.editing.config import EditConfig
@@ -33,7 +33,6 @@ from tempcons.networks.training.settings import computes_on_gpu
 from tempcons.networks.weights.settings import FACE_RECOGNITION, FamilyConfig
 from tempcons.run.baselines.interface import Baseline
 from tempcons.run.bundled_targets import BUNDLED
-from tempcons.run.planning.unused_settings import warn_of_edit_with_people
 from tempcons.video.clip import ClipConfig
 from tempcons.video.output import RenderConfig
 
@@ -115,11 +114,6 @@ class Config(MethodSettings):
             raise ConfigError("config", finding, "set stitch=feather")
 
     @property
-    def typed(self) -> list[str]:
-        """The settings that the command line names."""
-        return self.origin.typed_settings
-
-    @property
     def title(self) -> str:
         """The names of the edit and the recipe."""
         return f"{self.edit.name}, {self.recipe.recipe}"
@@ -166,15 +160,15 @@ class Config(MethodSettings):
 
     @property
     def measured_recipe(self) -> Recipe:
-        """The recipe of the layer that the run measures, with the start and the motion step that are possible."""
-        recipe = self.recipe_of(self.layer_kinds[0]) if self.layer_kinds else self.recipe
-        return possible_recipe(recipe, self.phase_input)
+        """The recipe of the layer that the run measures."""
+        return self.recipe_of(self.layer_kinds[0]) if self.layer_kinds else self.recipe
 
     @property
-    def phase_input(self) -> PhaseInput:
-        """What is known of the phases' input before the clip is read."""
+    def expected_plan(self) -> Plan:
+        """The plan of that layer, as far as it is known without the clip and the networks. No run reads it."""
         keeps_motion = self.domain == "out" and adds_detail(self.inversion) and self.family.name == "mobile"
-        return PhaseInput(domain=self.domain, can_follow_source=self.renders_every_frame, keeps_motion=keeps_motion)
+        video = PhaseInput(domain=self.domain, can_follow_source=self.renders_every_frame, keeps_motion=keeps_motion)
+        return make_plan(self.measured_recipe, video, self.trainer)
 
     def official_weights(self) -> list[str]:
         """Return the names of all downloads that the run needs."""
@@ -207,7 +201,6 @@ def parse(config: DictConfig, origin: Origin) -> Config:
     raw, composed = resolve_settings(config, SETTINGS, origin, computes_on_gpu(config))
     with explain_settings():
         first, *others = (_parse(raw, values, origin) for values in settings_per_person(composed))
-    warn_of_edit_with_people(composed)
     has_own_code = bool(origin.folders) or any(part.target not in BUNDLED for part in components_in(composed))
     return dataclasses.replace(first, others=tuple(others), may_run_own_code=has_own_code, origin=origin)
 

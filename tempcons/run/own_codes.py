@@ -18,29 +18,26 @@ from tempcons.base.runtime.folder_claim import claim_folder
 from tempcons.base.runtime.latest import point_latest
 from tempcons.base.runtime.new_files import check_folder
 from tempcons.base.runtime.run_files import REPORT
-from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.base.settings.argument import is_within
 from tempcons.base.settings.components import Component
 from tempcons.base.settings.named_inputs import named_inputs
+from tempcons.base.settings.nested import flattened
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import build_dataclass, convert_value
-from tempcons.consistency.driver import Phases
 from tempcons.consistency.setup.method import SPATIAL, build_method
 from tempcons.errors import ConfigError, InputError
-from tempcons.networks.context import Context
 from tempcons.networks.device import explain_memory
 from tempcons.networks.family import build_module, load_family_generator
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.module_generator import ModuleGenerator
+from tempcons.networks.training.run_log import RunLog
 from tempcons.networks.training.settings import TrainerConfig, computes_on_gpu
 from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.networks.weights.run_result import ResultFile
 from tempcons.networks.weights.settings import FamilyConfig
-from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.codes_file import find_result, in_shape, read_codes
 from tempcons.run.config import SETTINGS, MetricsConfig, OutputConfig
-from tempcons.run.nested_settings import flattened
 from tempcons.run.record import used_settings
 from tempcons.run.report.outcome import report_of, write_outcome
 from tempcons.run.report.terminal import print_metrics
@@ -67,7 +64,7 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
         raise ConfigError("config", "a run on your own codes has no dry run", "try it with debug=default instead")
     path = Path(convert_value(str, config.codes, "codes")).expanduser()
     codes = read_codes(path)
-    typed = origin.typed_names
+    typed = origin.typed_values
     if unused := [name for name in typed if is_within(name, *UNUSED)]:
         log.warning("a run on your own codes ignores %s", ", ".join(unused))
     _, composed = _resolved(config, origin, path.stem, is_spatial=False)
@@ -89,24 +86,18 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
 
     source = None if clip is None else lambda adapted: _resized(clip, adapted)
     fps = clip.fps if clip else (clip_config.fps or FOLDER_FPS) / clip_config.stride
-    method = build_method(generator, codes, raw, composed, origin, source, None, frame_ids, fps)
     cache = Cache(Path(output.cache))
-
-    def cached(phases: Phases) -> Phases:
-        shared = phases.trainer, phases.seed, phases.loggers, composed["metrics"]["every_epochs"], phases.log_id
-        context = Context(method.family, cache, *shared, phases.log_gradients)
-        return CachedPhases.of(phases.video, phases.recipe, context)
-
+    method = build_method(generator, codes, raw, composed, origin, source, None, frame_ids, fps, cache=cache)
     with claim_folder(folder, named_inputs(config)) as claim:
         claim.reserve(*REPORT)
-        with explain_memory(trainer.name, has_own_codes=True), method.open_log(claim.staging) as run_log:
-            outcome = method.run(run_log, cached)
-            with logged_stage("metrics and report"):
-                run_log.replay_epochs({name: outcome.phases[name].folder for name in outcome.epochs}, cache.reused)
-                input_path = str(clip.source if clip else path)
-                report = report_of(outcome, path.stem, fps, steps=cache.records, source=input_path)
-                files = claim.publish(write_outcome(claim.staging, outcome, report))
-            run_log.log_results(outcome.metrics, files)
+        with (
+            explain_memory(trainer.name, has_own_codes=True),
+            RunLog(method.settings.logger, claim.staging, method.settings.composed) as run_log,
+        ):
+            outcome = method.run(run_log)
+            report = report_of(outcome, path.stem, fps, steps=cache.records, source=str(clip.source if clip else path))
+            files = claim.publish(write_outcome(claim.staging, outcome, report))
+            outcome.log(run_log, outcome.metrics, files)
     point_latest(folder, Path(output.root))
     print_metrics(report)
     print(f"video: {files['side_by_side']}\nreport: {folder / 'report.html'}")

@@ -5,10 +5,10 @@ through the cache, or directly in memory.
 """
 
 import logging
-from collections.abc import Callable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
 
@@ -19,9 +19,8 @@ from tempcons.compositing.composite import Composite
 from tempcons.compositing.layer import Layer, in_stack_order
 from tempcons.compositing.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.compositing.settings import StitchConfig
+from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import Rendering
-from tempcons.consistency.monitoring.measuring import Measurements
-from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig
 from tempcons.editing.inversion.latents import Latents
 from tempcons.faces.align import store_crops, track_face
@@ -34,6 +33,7 @@ from tempcons.run.config import Config
 from tempcons.run.metrics.reconstruction import Reconstruction
 from tempcons.run.planning.plan import EditProbe, PlannedLayer, plan_layers
 from tempcons.video.clip_frames import Clip
+from tempcons.video.span import Span
 
 log = logging.getLogger(__name__)
 
@@ -76,11 +76,13 @@ class PhaseResults(NamedTuple):
     """The reference frames of one layer."""
 
     edited: EditedCrops  # the direct edit
-    phases: dict[str, Rendering]  # the results of the phases and the motion step by name, in order; empty if none ran
-    measurements: Measurements | None = None  # the phases' measurements, which hold the source's flow
+    runner: Phases | None = None  # its phases, once they have run; None if it has none
     before: Rendering | None = None  # the frames without the edit, with the motion of ``last``; None: as they were
-    recipe: Recipe | None = None  # as the phases have used it
-    plan: dict[str, Any] | None = None  # what each phase has trained with, as plain values
+
+    @property
+    def phases(self) -> dict[str, Rendering]:
+        """The results of the phases and the motion step by name, in order."""
+        return self.runner.results if self.runner else {}
 
     @property
     def last(self) -> Rendering:
@@ -110,12 +112,11 @@ class CompositedPerson(NamedTuple):
         return in_stack_order(baked) if len(baked) == len(asked) else None
 
 
-def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bool = True) -> Person:
-    """Track, align and invert the face that the settings select.
+def track_person(config: Config, clip: Clip, context: Context, for_any_edit: bool = True) -> Person:
+    """Track and align the face that the settings select. All its codes are the mean code, until it is inverted.
 
     Args:
-        for_any_edit: false inverts only what ``config.edit`` uses: reference frames for layers on the mesh, and nothing
-            for ready layers, where all codes are the mean code.
+        for_any_edit: false keeps only the crops that ``config.edit`` uses, such as reference frames.
 
     Raises:
         TempconsError: there is no face, or the choice among several is ambiguous.
@@ -123,23 +124,22 @@ def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bo
     family = context.family
     needs_codes = for_any_edit or config.generated_parts
     is_open = not needs_codes and all(layer.commercial_use for part in config.edit.parts for layer in part.stand_ins)
+    blurs_edge = config.inversion.blurs_frame_edge
     with logged_stage("track and crop the face"):
-        geometry = track_face(
-            clip, config.align, family.size, context.cache, is_open, config.inversion.blurs_frame_edge
-        )
+        geometry = track_face(clip, config.align, family.size, context.cache, is_open, blurs_edge)
         references = None if for_any_edit else _sufficient_references(config, EditProbe(geometry, family))
         crops = geometry.aligned if references is None else geometry.aligned.select(references)
-        inverted = store_crops(crops, context.cache)
-    if needs_codes:
-        inversion = config.inversion if references is None else config.inversion.for_references()
-        with logged_stage("invert"):
-            latents = inversion.invert(inverted, context, config.draft)
-    else:
-        codes = family.mean_code.expand(len(inverted.frames), -1, -1)
-        latents = Latents(codes, inverted.frame_ids, family.generator)
-    return Person(
-        clip, replace(geometry, aligned=inverted) if references is None else geometry, inverted, latents, family
-    )
+        crops = store_crops(crops, context.cache)
+    if references is None:
+        geometry = replace(geometry, aligned=crops)
+    codes = family.mean_code.expand(len(crops.frames), -1, -1)
+    return Person(clip, geometry, crops, Latents(codes, crops.frame_ids, family.generator), family)
+
+
+def invert_person(config: Config, clip: Clip, context: Context) -> Person:
+    """Like :func:`track_person`, and invert all frames, so that any edit can be tried."""
+    person = track_person(config, clip, context)
+    return replace(person, latents=config.inversion.invert(person.inverted, context, config.draft))
 
 
 def _sufficient_references(config: Config, probe: EditProbe) -> np.ndarray | None:
@@ -154,11 +154,17 @@ def _sufficient_references(config: Config, probe: EditProbe) -> np.ndarray | Non
     return references if len(references) < len(probe.geometry) else None
 
 
+def layers_of(person: Person, edit: EditConfig, stitch: StitchConfig) -> list[PlannedLayer]:
+    """Plan a person's layers. An edit at strength 0 has none, as the phases would change the face all the same."""
+    return plan_layers(edit, stitch, person.probe) if any(part.strength for part in edit.parts) else []
+
+
 def edit_person(
     person: Person,
-    edit: EditConfig,
+    plan: Sequence[PlannedLayer],
+    rendered: Iterable[PhaseResults],
+    span: Span,
     stitch: StitchConfig,
-    render: Callable[[PlannedLayer], PhaseResults],
     background: Clip,
     context: Context,
     quick: bool = False,
@@ -166,15 +172,14 @@ def edit_person(
     """Bake a person's layers and composite them onto ``background``. Frames are composited lazily.
 
     Args:
-        render: renders the reference frames of a layer.
+        rendered: the reference frames of each layer that isn't ready, in order.
         background: the person's clip or a part of it, which may already show the edits of other people.
         quick: see :func:`~tempcons.compositing.baking.build.make_layer`.
 
     Raises:
         TempconsError: the edit can't be applied to this face.
     """
-    is_idle = not any(part.strength for part in edit.parts)  # the phases would change the face all the same
-    plan = [] if is_idle else plan_layers(edit, stitch, person.probe)
+    pending = iter(rendered)
     fade_out = person.reconstruction.fade_out(person.clip.fps) if person.reconstruction else None
     layers = list[ClipLayer]()
     references = []
@@ -184,22 +189,16 @@ def edit_person(
             layers.append(planned.spec.ready.for_person(person.geometry))
             sources.append(None)
             continue
-        rendered = render(planned)
+        frames = next(pending)
         source = LayerSource(
-            person.clip,
-            person.geometry,
-            rendered.edited,
-            rendered.last,
-            planned.spec,
-            rendered.before,
-            fade_out=fade_out,
+            person.clip, person.geometry, frames.edited, frames.last, planned.spec, frames.before, fade_out=fade_out
         )
         with logged_stage("make the layer"):
             layers.append(make_layer(source, stitch, context, quick))
         sources.append(source)
         if not planned.spec.precedes_new_glasses:
-            references += [(planned.edit.name, rendered)]
-    composite = Composite(person.clip, person.geometry, layers, edit.span)
+            references += [(planned.edit.name, frames)]
+    composite = Composite(person.clip, person.geometry, layers, span)
     return CompositedPerson(composite.onto(background), composite, references, sources)
 
 

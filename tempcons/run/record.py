@@ -33,11 +33,11 @@ from tempcons.base.settings.components import components_in
 from tempcons.base.settings.edit_texts import is_path, split_path, split_strength
 from tempcons.base.settings.folders import PACKAGE, make_importable
 from tempcons.base.settings.named_inputs import named_inputs
+from tempcons.base.settings.nested import flattened
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.quoting import CLIP, FILES, WEIGHTS
 from tempcons.errors import InputError
 from tempcons.networks.training.settings import has_usable_gpu
-from tempcons.run.nested_settings import flattened
 
 FORMAT = 1
 # Groups of settings that don't affect results.

@@ -16,6 +16,7 @@ from tiny import CPU, FRAMES, same_state, state_copy, tiny_codes, tiny_edited, t
 from torch import Tensor
 
 from tempcons.base.cache import make_key
+from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import Domain, Rendering
 from tempcons.consistency.monitoring.curves import CurveRecord, gradient_norms, load_curve
 from tempcons.consistency.monitoring.mask_images import load_masks
@@ -24,7 +25,6 @@ from tempcons.errors import ConfigError
 from tempcons.networks.training.callbacks import load_epochs
 from tempcons.networks.training.fit import fit
 from tempcons.networks.training.settings import TrainerConfig
-from tempcons.run.cached_phases import CachedPhases
 
 PHASES = pytest.mark.parametrize("phase", ["phase1", "phase2"])
 
@@ -166,7 +166,7 @@ def test_phase_key_depends_only_on_settings_that_the_phase_uses(tmp_path):
     plain = small_context(tmp_path)
     recipe = tiny_recipe()
     keys = {
-        (name, phase): make_key(phase, CachedPhases.of(tiny_edited(), *fit).key(phase))
+        (name, phase): make_key(phase, Phases.of(tiny_edited(), *fit).key(phase))
         for name, fit in {
             "plain": (recipe, plain),
             "lambda_r": (tiny_recipe(lambda_r=5.0), plain),
@@ -186,7 +186,7 @@ def test_measuring_curves_and_gradients_changes_no_result(tmp_path):
     edited = tiny_edited()
     results = []
     for context in (small_context(tmp_path), small_context(tmp_path, metrics_every=1, log_gradients=True)):
-        results.append(CachedPhases.of(edited, recipe, context).run("both")["phase2"])
+        results.append(Phases.of(edited, recipe, context).run("both")["phase2"])
     check_equal(*results)
     assert ["gradient/photo" in load_curve(result.folder)[0] for result in results] == [False, True]
 

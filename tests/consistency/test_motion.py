@@ -188,14 +188,14 @@ def test_without_the_step_the_moved_frames_are_the_frames(settings, has_source):
 def test_only_a_video_that_can_be_moved_is_calmed_and_a_setting_of_the_unused_target_is_named(caplog):
     source = swaying(SWAY[:3]).images()[..., :96, :144]
     phases = tempcons.prepare_phases(Shifting(), LAGGING[:3], *QUICK, "target_anchor=3", source=source)
-    assert phases.start.kind == "calm"
+    assert phases.plan.recipe.mapper_init == "calm"
     assert phases.start.solved_target is None
     assert "target_anchor has no effect" in caplog.text
     assert phases.start.phase2_target(phases.video.codes).digest == phases.video.frames.digest
     for fields in {"has_gaps": True}, {"aligned": None}:
         other = replace(phases, video=replace(phases.video, **fields))
-        assert other.start.kind == "solved"
-        assert not other.used_recipe.residual_motion
+        assert other.plan.recipe.mapper_init == "solved"
+        assert not other.plan.recipe.residual_motion
         assert other.start.solved_target is not None
 
 

@@ -11,9 +11,9 @@ import tempcons
 from tempcons.base.frames import Frames
 from tempcons.consistency.added_losses import AddedLoss
 from tempcons.consistency.additions.sharpness_guard import last_sharp_state
+from tempcons.consistency.driver import Phases
 from tempcons.consistency.metrics.quality import sharpness
 from tempcons.consistency.settings import LossConfig, PhaseSettings
-from tempcons.run.cached_phases import CachedPhases
 
 
 class Blur(AddedLoss):
@@ -65,7 +65,7 @@ def test_a_run_stores_the_good_state_and_says_so_again_when_it_is_reused(tmp_pat
     edited = tiny_edited()
     recipe = tiny_recipe(losses=losses, min_sharpness=0.9, phase2=PhaseSettings(0.05, 1))
     for _ in range(2):
-        result = CachedPhases.of(edited, recipe, small_context(tmp_path)).run("generator")["phase2"]
+        result = Phases.of(edited, recipe, small_context(tmp_path)).run("generator")["phase2"]
     stored = result.generator.synthesis(result.codes).clamp(-1, 1)
     assert sharpness(stored).mean() >= 0.89 * sharpness(edited.frames.images()).mean()
     assert caplog.text.count("phase2 lowered the sharpness") == 2

@@ -22,6 +22,7 @@ from torch import Tensor, nn
 
 from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames
+from tempcons.consistency.driver import Phases
 from tempcons.consistency.settings import Recipe
 from tempcons.editing import text
 from tempcons.editing.config import EditConfig
@@ -34,7 +35,6 @@ from tempcons.networks.context import Context
 from tempcons.networks.family import Family
 from tempcons.networks.weights import load, registry
 from tempcons.run.bundled_targets import EDITORS
-from tempcons.run.cached_phases import CachedPhases
 
 
 def small_family(name: str = "mobile") -> Family:
@@ -89,9 +89,9 @@ def one_edit(kind: str, weights: str = "", name: str | None = None, **settings: 
     return parse_edit({"name": name or kind, "_target_": EDITORS[kind], "weights": weights, **settings}, "mobile")
 
 
-def phases_of(edited: EditedCrops, recipe: Recipe, cache: Path, **settings: Any) -> CachedPhases:
+def phases_of(edited: EditedCrops, recipe: Recipe, cache: Path, **settings: Any) -> Phases:
     """Both phases in a :func:`small_context`."""
-    return CachedPhases.of(edited, recipe, small_context(cache, **settings))
+    return Phases.of(edited, recipe, small_context(cache, **settings))
 
 
 class Colours(nn.Module):

@@ -17,6 +17,7 @@ import numpy as np
 import pandas as pd
 import torch
 
+from experiments.one_person import edit_alone
 from tempcons.api import compose
 from tempcons.base.cache import Cache
 from tempcons.base.frames import to_images
@@ -35,8 +36,6 @@ from tempcons.networks.weights.fetch import fetch
 from tempcons.networks.weights.load import load_clip
 from tempcons.run.config import Config
 from tempcons.run.person import Person, invert_person
-from tempcons.run.pipeline import edit_consistently
-from tempcons.run.stages.each_person import composite_person
 from tempcons.run.stages.editors import check_results
 from tempcons.studio.commands.apply import split_settings
 from tempcons.studio.prompts.checks import crop_with_hair
@@ -116,7 +115,7 @@ def try_prompt(prompt: str, config: Config, person: Person, context: Context) ->
     logger.addHandler(warnings)
     try:
         config = check_results(replace(config, edit=compose(f"edit={prompt}").edit), person, context)
-        clip = composite_person(replace(config, draft=True), person, person.clip, context, edit_consistently).clip
+        clip = edit_alone(replace(config, draft=True), person, context).clip
         clip.frames.take(0)  # retouches are fitted when they are first painted
     finally:
         logger.removeHandler(warnings)

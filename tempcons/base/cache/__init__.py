@@ -4,5 +4,5 @@
 
 from tempcons.base.cache.component_key import component_key, hash_named_files
 from tempcons.base.cache.keys import hash_array, hash_file, hash_file_once, make_key
-from tempcons.base.cache.stages import CHECKPOINT, MANIFEST, Cache, find_damage, locked
+from tempcons.base.cache.stages import CHECKPOINT, MANIFEST, Cache, CachedStage, find_damage, locked
 from tempcons.base.runtime.new_files import write_json

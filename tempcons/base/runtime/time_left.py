@@ -67,9 +67,9 @@ INVERSION = READING + ALIGNING + FITTING
 
 def run_stages(layers: Sequence[int], is_photo: bool = False) -> tuple[Stage, ...]:
     """List the stages of a run in order, given the number of layers of each person."""
-    stages: tuple[Stage, ...] = READING
-    for count in layers:
-        stages += ALIGNING + FITTING + (EDITING + (() if is_photo else PHASES) + COMPOSITING) * count
+    count = sum(layers)
+    stages = READING + (ALIGNING + FITTING) * len(layers) + EDITING * count
+    stages += (() if is_photo else PHASES * count) + COMPOSITING * count
     return stages if is_photo else stages + WRITING + REPORTING
 
 

@@ -46,17 +46,11 @@ class Origin:
         overrides = parse_overrides(self.overrides)
         return {override.key_or_group: None if override.is_delete() else override.value() for override in overrides}
 
-    @property
-    def typed_names(self) -> list[str]:
-        """The settings and groups that the command line names."""
-        return list(self.typed_values)
-
     @cached_property
-    def typed_settings(self) -> list[str]:
-        """Like :attr:`typed_names`, with a dotted name for each entry of a dictionary, and without removals."""
+    def typed_settings(self) -> Values:
+        """Like :attr:`typed_values`, with a dotted name for each entry of a dictionary, and without removals."""
         overrides = (override for override in parse_overrides(self.overrides) if not override.is_delete())
-        names = (name for override in overrides for name in _leaves(override.key_or_group, override.value()))
-        return list(dict.fromkeys(names))
+        return dict(leaf for override in overrides for leaf in _leaves(override.key_or_group, override.value()))
 
     @cached_property
     def sources(self) -> list[tuple[str, Values]]:
@@ -119,7 +113,7 @@ def _nested(where: str, value: Any) -> Values:
     return reduce(lambda inner, name: {name: inner}, filter(None, where.split(".")[::-1]), value)
 
 
-def _leaves(name: str, value: Any) -> list[str]:
+def _leaves(name: str, value: Any) -> list[tuple[str, Any]]:
     if not isinstance(value, dict) or not value or TARGET in value:
-        return [name]
+        return [(name, value)]
     return [leaf for key, inner in value.items() for leaf in _leaves(f"{name}.{key}", inner)]

@@ -1,12 +1,13 @@
 """Measures renderings of an edited video. Runs, :func:`tempcons.make_consistent` and validation all do it this way."""
 
 import logging
-from collections.abc import Callable, Collection, Mapping
-from dataclasses import replace
+from collections.abc import Collection, Mapping
+from dataclasses import asdict, replace
 from functools import cached_property
 
 import numpy as np
 
+from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames, Positions
 from tempcons.base.runtime.progress import track
 from tempcons.consistency.edited_video import EditedVideo
@@ -15,7 +16,7 @@ from tempcons.consistency.metrics.evaluate import Evaluator, VideoMetrics, blank
 from tempcons.consistency.monitoring.validation import DETAILED_PAIRS, PAIRS, ValidationPairs
 from tempcons.consistency.stage_names import SOURCE
 from tempcons.errors import id_ranges
-from tempcons.networks.phase_networks import PhaseNetworks
+from tempcons.networks.family import Family
 
 log = logging.getLogger(__name__)
 
@@ -25,20 +26,21 @@ class Measurements:
 
     Args:
         positions: of the frames that the table measures, ascending and with the anchor; None takes all.
-        measure: :meth:`Evaluator.measure`, or a cached form of it.
+        cache: keeps each video's metrics separately, so that a sweep's jobs share them.
     """
 
     def __init__(
         self,
         video: EditedVideo,
-        networks: PhaseNetworks,
+        networks: Family,
         positions: Positions | None = None,
-        measure: Callable[[Evaluator, Frames, str], VideoMetrics] = Evaluator.measure,
+        cache: Cache | None = None,
     ) -> None:
         self.positions = positions = np.arange(len(video.frames)) if positions is None else np.asarray(positions)
         self.frame_ids = video.frame_ids[positions].tolist()
         self.device = networks.device
-        self._measure = measure
+        self._networks = networks
+        self._cache = cache
         self._pairs = DETAILED_PAIRS if video.keeps_motion else PAIRS
         direct = video.frames.select(positions)
         self.evaluator = Evaluator(
@@ -92,6 +94,15 @@ class Measurements:
         pairs = self.validation
         sample = frames.select(pairs.positions)
         return pairs.estimate(self._measure(pairs.evaluator.to(self.device), sample, "validation"))
+
+    def _measure(self, evaluator: Evaluator, frames: Frames, name: str) -> VideoMetrics:
+        if self._cache is None:
+            return evaluator.measure(frames, name)
+        depends = {key: getattr(evaluator, key) for key in ("direct", "source", "neighbours", "distant", "flow_size")}
+        depends |= self._networks.cache_key("measuring_flow", "second_flow", "perceptual")
+        depends |= {"frames": frames, "flows": len(evaluator.flows)}  # validation leaves out the second flow
+        folder = self._cache.get("metrics", depends, lambda _: asdict(evaluator.measure(frames, name)))
+        return VideoMetrics(**Cache.info(folder))
 
 
 def omissions(name: str, metrics: VideoMetrics) -> list[str]:

@@ -1,29 +1,25 @@
-"""Sets up, runs and measures the phases for :func:`tempcons.make_consistent`, from its settings."""
+"""Builds the edited video and the phases for a user's own generator and codes."""
 
 import logging
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
-from pathlib import Path
-from tempfile import TemporaryDirectory
-from typing import Any
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from typing import Any, NamedTuple
 
 import numpy as np
 from torch import Tensor, nn
 
+from tempcons.base.cache import Cache
 from tempcons.base.runtime.threads import limit_threads
 from tempcons.base.settings.argument import is_within, setting_name
 from tempcons.base.settings.cli import check_values, compose_overrides
-from tempcons.base.settings.components import Component
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.recipes import choose_domain
 from tempcons.base.settings.resolve import bundled_names, resolve_settings
 from tempcons.base.settings.typed import build_dataclass, convert_value
-from tempcons.consistency.additions.step_size import step_metrics
 from tempcons.consistency.driver import Phases
-from tempcons.consistency.edited_video import USUAL_FPS, EditedVideo, Rendering, anchor_windows
-from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, by_logged_key, logged_metrics
-from tempcons.consistency.monitoring.mask_images import PairMasks, load_masks
-from tempcons.consistency.settings import PLAN, RECIPE, USED
+from tempcons.consistency.edited_video import USUAL_FPS, EditedVideo, anchor_windows
+from tempcons.consistency.outcome import Outcome, measure_outcome
+from tempcons.consistency.settings import RECIPE
 from tempcons.consistency.setup.checks import (
     adapt_generator,
     check_components,
@@ -33,18 +29,12 @@ from tempcons.consistency.setup.checks import (
 )
 from tempcons.consistency.setup.method_settings import MethodSettings, build_method_settings
 from tempcons.consistency.setup.plausibility import warn_of_mistakes
-from tempcons.consistency.setup.unused_settings import (
-    PlannedPhases,
-    warn_of_unread_defaults,
-    warn_of_unused_phase_settings,
-)
-from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
+from tempcons.consistency.setup.unused_settings import values_read, warn_of_unused_recipe
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.device import pick_device
-from tempcons.networks.family import Family, load_family
+from tempcons.networks.family import load_family
 from tempcons.networks.image_generator import ImageGenerator, Sampler
 from tempcons.networks.render import render_frames
-from tempcons.networks.training.callbacks import load_epochs
 from tempcons.networks.training.run_log import RunLog
 from tempcons.networks.training.settings import computes_on_gpu
 from tempcons.networks.weights.fetch import fetch_packaged
@@ -66,95 +56,18 @@ READ = (
 )
 
 
-@dataclass(frozen=True, kw_only=True)
-class Outcome:
-    """Everything that the phases made and measured, in memory."""
-
-    direct: EditedVideo
-    phases: dict[str, Rendering]  # the results of the phases and the motion step by name, in order
-    measured: dict[str, VideoMetrics]  # the metrics of each stage, and of the videos that they are compared with
-    metrics: dict[str, float]  # the metrics of the last stage, and those of each stage as ``STAGE/METRIC``
-    masks: dict[str, dict[int, PairMasks]]  # by phase and frame id
-    curve: list[dict[str, float]]  # the losses of each step
-    epochs: dict[str, list[dict[str, float]]]  # by phase
-    family: Family
-    settings: dict[str, Any]
-
-    @property
-    def stages(self) -> dict[str, Rendering]:
-        """The direct edit and the phases, by name."""
-        return {"direct": self.direct, **self.phases}
-
-    @property
-    def last(self) -> Rendering:
-        """The result."""
-        return list(self.stages.values())[-1]
-
-    @property
-    def flows(self) -> Tensor | None:
-        """The flows (T, 2, G, G) of the motion step, for the user's own images and rounded as in a file; or None."""
-        last = self.last
-        return None if last.flows is None else last.generator.own_flows(last.flows).half().float()
-
-
-@dataclass(frozen=True)
-class Method:
+class Method(NamedTuple):
     """The phases for a user's generator, and the settings that say what to do with them."""
 
     phases: Phases
-    family: Family  # the networks of the phases
-    phase: str  # which phases to run
-    loggers: list[Component]
-    settings: dict[str, Any]  # as plain values
+    settings: MethodSettings
 
-    def open_log(self, folder: Path) -> RunLog:
-        """Start the loggers. The folder is created only if a logger or a callback needs it."""
-        if self.loggers:
-            folder.mkdir(parents=True, exist_ok=True)
-        return RunLog(self.loggers, folder, self.settings)
-
-    def run(self, run_log: RunLog, wrap: Callable[[Phases], Phases] = lambda phases: phases) -> Outcome:
-        """Run and measure the phases. ``wrap`` may replace them, as a run does by cached ones."""
-        phase = self.phase
-        video = self.phases.video
-        if phase != self.settings["phase"]:
-            log.warning("phase 2 is skipped, as the generator has no weights")
-        with TemporaryDirectory(prefix="tempcons-") as records:
-            trainer = replace(self.phases.trainer, root_dir=str(run_log.folder))
-            logged = replace(self.phases, loggers=run_log.loggers, log_id=run_log.id)
-            runner = wrap(replace(logged, trainer=trainer, records=Path(records)))
-            phases = runner.run(phase)
-            folders = {name: result.folder for name, result in phases.items() if name != MOVED}
-            masks = {name: load_masks(folder) for name, folder in folders.items()}
-            epochs = {name: load_epochs(folder) for name, folder in folders.items()}
-        measured, metrics = _measure(runner, {"direct": video, **phases})
-        return Outcome(
-            direct=video,
-            phases=phases,
-            measured=measured,
-            metrics=metrics,
-            masks=masks,
-            curve=list(run_log.points.values()),
-            epochs=epochs,
-            family=self.family,
-            settings=self.settings,
-        )
-
-
-def _measure(phases: Phases, results: dict[str, Rendering]) -> tuple[dict[str, VideoMetrics], dict[str, float]]:
-    """Measure the results as a run does. Return each one's metrics, and all values that could be measured."""
-    video = phases.video
-    videos = {name: result.frames for name, result in results.items()}
-    if MOVED in results:
-        videos[WARP], _ = phases.moved(video.frames)
-    if video.aligned is not None:
-        videos[SOURCE] = video.aligned
-    measured = phases.measurements.table(videos)
-    for name in results.keys() - {"direct"}:
-        measured[name].summary.update(step_metrics(video, results[name].codes, phases.recipe))
-    summaries = {name: metrics.summary for name, metrics in measured.items()}
-    source_errors = {name: summaries.get(SOURCE, {}).get(name) for name in (*ERRORS, "e_long")}
-    return measured, logged_metrics(summaries, list(results)[-1]) | by_logged_key({"source": source_errors})
+    def run(self, run_log: RunLog) -> Outcome:
+        """Run and measure the phases."""
+        trainer = replace(self.phases.trainer, root_dir=str(run_log.folder))
+        phases = replace(self.phases, trainer=trainer, loggers=run_log.loggers, log_id=run_log.id)
+        phases.run(self.settings.phase)
+        return measure_outcome(phases, self.settings.recipe, self.settings.composed, run_log)
 
 
 def set_up(
@@ -181,7 +94,8 @@ def build_method(
     sample_codes: Sampler | None,
     frame_ids: np.ndarray | None = None,
     fps: float = USUAL_FPS,
-    typed: Sequence[str] | None = None,
+    typed: Mapping[str, Any] | None = None,
+    cache: Cache | None = None,
 ) -> Method:
     """Like :func:`set_up`, for settings that are already composed; see :func:`resolve_settings`.
 
@@ -228,32 +142,22 @@ def build_method(
         fps=fps,
     )
     warn_of_mistakes(video)
-    is_watched = settings.logger or trainer.callbacks  # nothing else reads the validations
+    is_watched = cache or settings.logger or trainer.callbacks  # nothing else reads the validations
     phases = Phases(
         video=video,
         recipe=settings.recipe,
         networks=networks,
         trainer=trainer,
+        cache=cache,
         seed=settings.seed,
         metrics_every=every_epochs if is_watched else 0,
         log_gradients=convert_value(bool, composed["metrics"]["gradients"], "metrics.gradients"),
     )
-    phase = "latent" if settings.phase in ("both", "full") and not adapted.num_layers else settings.phase
-    planned = PlannedPhases(
-        phase=phase,
-        recipe=settings.recipe,
-        video=phases.phase_input,
-        num_layers=adapted.num_layers,
-        has_faces=False,
-        has_part_masks=False,
-        has_anchor=anchor is not None,
-    )
-    typed = origin.typed_settings if typed is None else typed
-    warn_of_unused_phase_settings(typed, [planned], trainer)
-    warn_of_unread_defaults(typed, settings.composed, [planned])
-    used = {"precision": trainer.used_precision} | phases.used_recipe.differences_from(settings.recipe)
-    recorded = settings.composed | {USED: used, PLAN: phases.plan_record(phase)}
-    return Method(phases, networks, phase, settings.logger, recorded)
+    if settings.phase in ("both", "full") and not adapted.num_layers:
+        log.warning("phase 2 is skipped, as the generator has no weights")
+        settings = replace(settings, phase="latent")
+    warn_of_unused_recipe(origin.typed_settings if typed is None else typed, [values_read(phases, settings.phase)])
+    return Method(phases, settings)
 
 
 def _check_without_source(settings: MethodSettings) -> None:

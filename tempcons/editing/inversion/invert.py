@@ -63,16 +63,17 @@ def joint_codes(
     depends = _depends(aligned, [key, asdict(config)], context)
 
     def run(stage: Pass, start: Encode | Path) -> Path:
-        def make(folder: Path) -> None:
-            family.to_device()
-            if stage == "rough_codes":  # the coarse pass resumes from a draft's checkpoint, if there is one
-                with suppress(NotCachedError):
-                    resume_draft(replace(context.cache, dry_run=True).get("draft_codes", depends, make), folder)
-            codes = project_clip(start, aligned.frames, config, context, folder, stage)
-            if stage != "rough_codes":  # the fine pass reads the coarse pass's state instead
-                save_codes(folder / CODES_FILE, codes)
-
-        return context.cache.get(stage, depends, make, resumable=True)
+        with context.cache.stage(stage, depends, __name__, resumable=True) as cached:
+            if cached.is_missing:
+                family.to_device()
+                if stage == "rough_codes":  # the coarse pass resumes from a draft's checkpoint, if there is one
+                    finished = replace(context.cache, dry_run=True)
+                    with suppress(NotCachedError), finished.stage("draft_codes", depends, __name__) as drafted:
+                        resume_draft(drafted.folder, cached.folder)
+                codes = project_clip(start, aligned.frames, config, context, cached.folder, stage)
+                if stage != "rough_codes":  # the fine pass reads the coarse pass's state instead
+                    save_codes(cached.folder / CODES_FILE, codes)
+        return cached.folder
 
     if not config.rough_ratio or family.thumbnail_head is None:
         return _latents(run("codes", encode), aligned, family)
@@ -105,15 +106,14 @@ def with_detail(latents: Latents, frames: Frames, context: Context) -> Latents:
 def with_pivotal_tuning(latents: Latents, frames: Frames, config: PivotalConfig, context: Context) -> Latents:
     """Tune the weights of a copy of the generator. Cached."""
     family = context.family
-
-    def make(folder: Path) -> None:
-        family.to_device()
-        save_generator(folder / GENERATOR_FILE, tune(latents, frames, config, context, folder), latents.generator)
-
     depends = {"latents": latents, "frames": frames, "pivotal": asdict(config), "seed": context.seed}
     depends |= {"trainer": context.trainer.alone(), **family.cache_key("networks", "perceptual")}
-    folder = context.cache.get("invert", depends, make, resumable=True)
-    return replace(latents, generator=saved_generator(folder / GENERATOR_FILE, latents.generator))
+    with context.cache.stage("invert", depends, __name__, resumable=True) as cached:
+        if cached.is_missing:
+            family.to_device()
+            tuned = tune(latents, frames, config, context, cached.folder)
+            save_generator(cached.folder / GENERATOR_FILE, tuned, latents.generator)
+    return replace(latents, generator=saved_generator(cached.folder / GENERATOR_FILE, latents.generator))
 
 
 @torch.no_grad()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import glob
 from collections import defaultdict
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
@@ -17,7 +17,7 @@ from tempcons.base.runtime.events import CurvePoint, EpochPoint, Event, emit, su
 from tempcons.base.runtime.folder_claim import reserve_in
 from tempcons.base.runtime.run_files import LOGGER_FILES
 from tempcons.base.settings.components import Component
-from tempcons.networks.training.callbacks import VALIDATION_KEYS, load_epochs
+from tempcons.networks.training.callbacks import VALIDATION_KEYS
 from tempcons.networks.training.logger_settings import CURVES_FILE
 from tempcons.networks.training.ranks import as_rank_zero
 
@@ -100,18 +100,12 @@ class RunLog:
         """Return the loggers for the Trainer of "phase1" or "phase2"."""
         return [PhaseLogger(self.id, phase, self._loggers[0])] if self._loggers else []
 
-    def log_epochs(self, folders: Mapping[str, Path], reused: Collection[Path]) -> None:
-        """Write ``curves.csv`` and ``epochs.csv``, and log the epochs of cached phases."""
-        write_curves(self.folder, list(self.points.values()), {phase: load_epochs(folders[phase]) for phase in folders})
-        self.replay_epochs(folders, reused)
-
-    def replay_epochs(self, folders: Mapping[str, Path], reused: Collection[Path]) -> None:
-        """Log the epochs of those phases whose folder is among the ``reused`` ones."""
-        for phase, folder in folders.items():
-            for epoch in load_epochs(folder):
-                self.last_values |= {f"{phase}-{name}": value for name, value in epoch.items()}  # also without a logger
-                if folder in reused:  # Lightning logs an epoch at the index of its last step
-                    self._on_event(EpochPoint(self.id, phase, int(epoch["step"]) - 1, epoch))
+    def log_epochs(self, phase: str, epochs: Rows, is_reused: bool) -> None:
+        """Note the epochs of a finished phase. The loggers have seen them already, unless it came from the cache."""
+        for epoch in epochs:
+            self.last_values |= {f"{phase}-{name}": value for name, value in epoch.items()}
+            if is_reused:  # Lightning logs an epoch at the index of its last step
+                self._on_event(EpochPoint(self.id, phase, int(epoch["step"]) - 1, dict(epoch)))
 
     def log_settings(self, settings: dict[str, Any]) -> None:
         """Add settings that are known only once the run has seen its video."""

@@ -16,13 +16,13 @@ from torch import Tensor
 
 from tempcons.base.frames import Frames, write_frames
 from tempcons.base.warp import visible_xu, warp
+from tempcons.consistency.driver import Phases
 from tempcons.consistency.settings import Recipe
 from tempcons.consistency.stage_names import TARGET, TRIVIAL
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.render import render_frames
-from tempcons.run.cached_phases import CachedPhases
 
 
 def controls(edited: EditedCrops, recipe: Recipe | None, context: Context) -> dict[str, Frames]:
@@ -30,10 +30,10 @@ def controls(edited: EditedCrops, recipe: Recipe | None, context: Context) -> di
     videos = trivial_controls(edited, context)
     if recipe is None:
         return videos
-    phases = CachedPhases.of(edited, recipe, context)
+    phases = Phases.of(edited, recipe, context)
     if phases.start.solved_target is not None:
         videos[TARGET] = phases.start.solved_target
-    if phases.used_recipe.residual_motion:
+    if phases.plan.recipe.residual_motion:
         videos = {name: phases.moved(frames)[0] for name, frames in videos.items()}
     return videos
 

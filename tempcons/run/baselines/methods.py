@@ -62,10 +62,10 @@ class ExplicitBaseline(Baseline):
         check_number("baselines.wplus.lr", self.lr, 0, above=True)
 
     def frames(self, edited: EditedCrops, latents: Latents, recipe: Recipe, context: Context) -> Frames:
+        from tempcons.consistency.driver import Phases
         from tempcons.run.baselines.explicit import optimise_codes
-        from tempcons.run.cached_phases import CachedPhases
 
-        phases = CachedPhases.of(edited, recipe, context)
+        phases = Phases.of(edited, recipe, context)
 
         def make(folder: Path) -> None:
             codes = optimise_codes(phases, self.lr, folder)

@@ -1,34 +1,12 @@
-"""Measures the face crops of a run against its direct edit, and caches each video's metrics."""
+"""Says how the crops of a run are measured."""
 
-from dataclasses import asdict
-from functools import partial
-from pathlib import Path
 from typing import Any
 
-from tempcons.base.frames import Frames, Positions, reduced_size
+from tempcons.base.frames import reduced_size
 from tempcons.base.warp import ABSOLUTE_THRESHOLD_PX2, RELATIVE_THRESHOLD
 from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.metrics.evaluate import LONG_STEP, SOURCE_FLOW_PX, Evaluator, VideoMetrics
-from tempcons.consistency.monitoring.measuring import Measurements
-from tempcons.networks.context import Context
+from tempcons.consistency.metrics.evaluate import LONG_STEP, SOURCE_FLOW_PX
 from tempcons.networks.family import Family
-
-
-def cached_measurements(video: EditedVideo, context: Context, positions: Positions | None) -> Measurements:
-    """Return the :class:`Measurements` of a run's video."""
-    return Measurements(video, context.family, positions, partial(measure, context))
-
-
-def measure(context: Context, evaluator: Evaluator, frames: Frames, name: str) -> VideoMetrics:
-    """Like :meth:`Evaluator.measure`. Each video is cached separately, so a sweep's jobs share it."""
-    depends = {key: getattr(evaluator, key) for key in ("direct", "source", "neighbours", "distant", "flow_size")}
-    depends |= context.family.cache_key("measuring_flow", "second_flow", "perceptual")
-    depends["flows"] = len(evaluator.flows)  # validation leaves out the second flow
-
-    def make(_: Path) -> dict[str, Any]:
-        return asdict(evaluator.measure(frames, name))
-
-    return VideoMetrics(**context.cache.info(context.cache.get("metrics", depends | {"frames": frames}, make)))
 
 
 def metric_conditions(edited: EditedVideo, family: Family) -> dict[str, Any]:

@@ -1,6 +1,7 @@
 """Plan which layers an edit, or a stack of edits, is composited as."""
 
 import logging
+from collections.abc import Sequence
 from dataclasses import astuple, dataclass, field, replace
 from math import ceil, copysign
 from typing import NamedTuple, get_args
@@ -84,6 +85,11 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         compatible.setdefault(key, []).append(layer)
     merged = [_merge_layers(group, edit) for group in compatible.values()]
     return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0
+
+
+def generated(layers: Sequence[PlannedLayer]) -> list[PlannedLayer]:
+    """Return those layers that are baked from the generator's images."""
+    return [layer for layer in layers if layer.spec.ready is None]
 
 
 def without_idle_removals(edit: EditConfig, geometry: Geometry) -> EditConfig:

@@ -15,8 +15,8 @@ from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
 from tempcons.run.metrics.delivered import FaceScorer
 from tempcons.run.metrics.full_frames import FaceMetrics, Metrics, compare_faces, face_box
+from tempcons.run.person import Person
 from tempcons.run.report.page import write_preview
-from tempcons.run.report.report import StepResults
 from tempcons.video.clip_frames import Clip
 
 # The number of compared frames, by default and with ``every_frame``. Each face of each video takes 1 MB of memory.
@@ -25,22 +25,18 @@ MAX_WARP_PAIRS = 16  # E_warp is measured on at most this many pairs, because it
 PER_FRAME = "per_frame.csv"  # this file next to the previews has a row for each video and frame with a face
 
 
-def compared_range(steps: StepResults, every_frame: bool) -> range:
+def compared_range(clip: Clip, anchor_id: int, every_frame: bool) -> range:
     """Return the positions in the clip of the frames around the anchor, on which composited clips are compared."""
-    frame_ids = steps.person.clip.frame_ids
-    middle = int(np.searchsorted(frame_ids, steps.edited.frame_ids[steps.edited.anchor]))
-    return centred_range(middle, len(frame_ids), MAX_COMPARED_FRAMES if every_frame else COMPARED_FRAMES)
+    middle = int(np.searchsorted(clip.frame_ids, anchor_id))
+    return centred_range(middle, len(clip.frame_ids), MAX_COMPARED_FRAMES if every_frame else COMPARED_FRAMES)
 
 
-def compare_composited(
-    steps: StepResults, edits: Mapping[str, Clip], span: range, context: Context
-) -> dict[Path, Metrics]:
+def compare_composited(person: Person, edits: Mapping[str, Clip], span: range, context: Context) -> dict[Path, Metrics]:
     """Compare composited clips with the source on a :func:`compared_range`; see :func:`compare_full_frames`.
 
     Args:
         edits: clips by name; each has all frames of the source.
     """
-    person = steps.person
     clips = {name: clip.select(span) for name, clip in {"source": person.clip, **edits}.items()}
     geometry = person.geometry.select(np.flatnonzero(np.isin(person.aligned.frame_ids, clips["source"].frame_ids)))
     videos = {name: clip.frames.stream() for name, clip in clips.items()}

@@ -1,4 +1,4 @@
-"""The folder and the notebook view of the phases on a user's own codes. The folder has the files of a run."""
+"""The folder and the notebook view of what the phases have made."""
 
 import html
 from collections.abc import Mapping
@@ -9,8 +9,8 @@ from typing import Any
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.machine import environment
 from tempcons.base.runtime.new_files import all_or_nothing
+from tempcons.consistency.outcome import Outcome
 from tempcons.consistency.result_file import StoredResult, write_results
-from tempcons.consistency.setup.method import Outcome
 from tempcons.consistency.stage_names import SOURCE
 from tempcons.networks.module_generator import ModuleGenerator, unwrapped
 from tempcons.networks.training.run_log import write_curves
@@ -39,32 +39,32 @@ def videos_of(outcome: Outcome) -> dict[str, Frames]:
 def report_of(outcome: Outcome, name: str, fps: float = FOLDER_FPS, **manifest: Any) -> Run:
     """Collect the contents of the report; ``manifest`` adds entries to the manifest."""
     settings = outcome.settings
+    conditions = metric_conditions(outcome.direct, outcome.networks) | {"frames": len(outcome.videos["direct"])}
     return Run(
         title=f"{name}, {settings['recipe']}",
         videos=videos_of(outcome),
         fps=fps,
         metrics=outcome.measured,
-        conditions=metric_conditions(outcome.direct, outcome.family),
-        manifest={"steps": [], "weights": outcome.family.records, **manifest, "environment": environment()},
+        conditions=conditions,
+        manifest={"steps": [], "weights": outcome.networks.records, **manifest, "environment": environment()},
         settings=settings,
+        results=[StoredResult.of("codes", outcome.last, outcome.direct.frame_ids, outcome.metrics)],
         slice_row=settings["metrics"]["slice_row"],
-        masks=outcome.masks,
+        masks={phase: training.masks for phase, training in outcome.trainings.items()},
         curve=outcome.curve,
         are_faces=False,
     )
 
 
-def write_outcome(folder: Path, outcome: Outcome, report: Run) -> dict[str, Path]:
-    """Write the report, the curves and the result into a folder, and return the videos and images by name."""
-    direct = outcome.direct
-    last = outcome.last
-    frame_ids = outcome.direct.frame_ids.tolist()
-    result = StoredResult("codes", last.codes, unwrapped(last.generator), frame_ids, outcome.metrics, outcome.flows)
+def write_outcome(
+    folder: Path, outcome: Outcome, report: Run, written: Mapping[str, Path] | None = None
+) -> dict[str, Path]:
+    """Write the report, the curves and the results into a folder. Return its videos and images, and ``written``."""
     with all_or_nothing(folder):
-        write_curves(folder, outcome.curve, outcome.epochs)
+        write_curves(folder, outcome.curve, {phase: training.epochs for phase, training in outcome.trainings.items()})
         published = outcome.settings["family"]["generator"]
-        write_results(folder, [result], unwrapped(direct.generator), published, outcome.family.device)
-        return write_report(folder, report)
+        write_results(folder, report.results, unwrapped(outcome.networks.generator), published, outcome.networks.device)
+        return write_report(folder, report, written)
 
 
 def notebook_view(videos: Mapping[str, Frames] | Path, metrics: Mapping[str, float]) -> str:

@@ -17,24 +17,21 @@ from torchvision.utils import flow_to_image, make_grid
 from tempcons.base.cache import write_json
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.machine import environment
-from tempcons.consistency.edited_video import Rendering
 from tempcons.consistency.metrics.common_pairs import describe_left_out
 from tempcons.consistency.metrics.evaluate import VideoMetrics, by_logged_key, logged_metrics, with_reduction
-from tempcons.consistency.monitoring.mask_images import PairMasks, load_masks
+from tempcons.consistency.monitoring.mask_images import PairMasks
+from tempcons.consistency.result_file import StoredResult
 from tempcons.consistency.settings import PHASE_NAMES, PLAN, USED
-from tempcons.consistency.stage_names import CONTROLS, MOVED, SOURCE
-from tempcons.faces.edited_crops import EditedCrops
+from tempcons.consistency.stage_names import CONTROLS, SOURCE
 from tempcons.networks.context import Context
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.settings import FACE_RECOGNITION
 from tempcons.run.config import Config
 from tempcons.run.metrics import delivered
 from tempcons.run.metrics.columns import columns_of, per_frame_csv
-from tempcons.run.metrics.crops import metric_conditions
 from tempcons.run.metrics.full_frames import Metrics
 from tempcons.run.metrics.reconstruction import PICTURE, Reconstruction
 from tempcons.run.metrics.table import cells
-from tempcons.run.person import Person
 from tempcons.run.report.charts import CURVE_PARTS, build_chart, validation_charts
 from tempcons.run.report.page import Video, data_url, templates, title_of
 from tempcons.run.report.summary import describe_gain, summary_table
@@ -56,18 +53,6 @@ CHARTS = {
 
 
 @dataclass(frozen=True)
-class StepResults:
-    """Results of the steps of a run."""
-
-    person: Person
-    edited: EditedCrops  # the frames of the videos
-    phases: Mapping[str, Rendering]  # the results of the phases and the motion step by name, in order
-    videos: Mapping[str, Frames]  # aligned frames of baselines, direct edit and phases, the result last
-    metrics: Mapping[str, VideoMetrics]  # the metrics of the videos and of the controls
-    measured: int  # the number of measured frames, which in a long clip are only a sample
-
-
-@dataclass(frozen=True)
 class Run:
     """Contents of a report."""
 
@@ -78,6 +63,7 @@ class Run:
     conditions: Mapping[str, Any]  # how the metrics were computed
     manifest: Mapping[str, Any]  # the inputs, weights and stages that produced the result
     settings: Mapping[str, Any]
+    results: Sequence[StoredResult] = ()  # those that :func:`tempcons.load` reads
     slice_row: float = 0.68  # row of the x-t slices, as a fraction of the height
     # flow and masks of some frames, by phase and frame id
     masks: Mapping[str, Mapping[int, PairMasks]] = field(default_factory=dict)
@@ -121,25 +107,6 @@ class Run:
         if self.reconstruction:
             others["reconstruction"] = self.reconstruction.metrics
         return logged_metrics(self.summaries, list(self.videos)[-1]) | by_logged_key(others)
-
-
-def collect_report(config: Config, steps: StepResults, composited: Mapping[Path, Metrics], context: Context) -> Run:
-    """Collect a report's contents; ``composited`` is from :func:`.full_frames.compare_composited`."""
-    first, last = np.searchsorted(steps.person.aligned.frame_ids, steps.edited.frame_ids[[0, -1]]).tolist()
-    return Run(
-        title=config.title,
-        videos={"input": steps.edited.aligned, **steps.videos},
-        fps=steps.person.clip.fps * len(steps.edited.frame_ids) / (last - first + 1),
-        metrics=steps.metrics,
-        conditions=metric_conditions(steps.edited, context.family) | {"frames": steps.measured},
-        manifest=provenance(config, steps.person.clip, context),
-        settings=config.composed,
-        slice_row=config.metrics.slice_row,
-        masks={name: load_masks(phase.folder) for name, phase in steps.phases.items() if name != MOVED},
-        full=composited,
-        are_references=len(steps.edited.frame_ids) <= last - first,
-        reconstruction=steps.person.reconstruction,
-    )
 
 
 def provenance(config: Config, clip: Clip, context: Context) -> dict[str, Any]:

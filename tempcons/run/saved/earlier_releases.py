@@ -8,9 +8,9 @@ from typing import Any
 
 from tempcons.base.settings.argument import Argument, is_within, setting_name
 from tempcons.base.settings.components import TARGET, components_in
+from tempcons.base.settings.nested import flattened
 from tempcons.base.settings.saved_run import SavedRun
 from tempcons.run.bundled_targets import BUNDLED, EDITORS, FLOWS, INVERSIONS
-from tempcons.run.nested_settings import flattened
 
 
 def _within(groups: str, names: str) -> set[str]:

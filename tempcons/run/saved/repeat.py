@@ -20,6 +20,7 @@ from tempcons.base.settings.argument import Argument, setting_name
 from tempcons.base.settings.cli import SWEEP_FLAGS, compose_overrides
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import expand_jobs
+from tempcons.base.settings.nested import flattened, format_value
 from tempcons.base.settings.per_person import SHARED
 from tempcons.base.settings.quoting import FILES, WEIGHTS, override_values, quoted
 from tempcons.base.settings.saved_run import SavedRun, find_saved_config, load_saved_run
@@ -28,7 +29,6 @@ from tempcons.errors import ConfigError
 from tempcons.networks.weights.registry import is_path
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.bundled_targets import ALLOW_FLAG
-from tempcons.run.nested_settings import flattened, format_value
 from tempcons.run.record import NOT_IN_KEY
 from tempcons.run.saved.earlier_releases import translated
 from tempcons.run.saved.foreign_code import check_search_path, check_targets

@@ -6,17 +6,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 from tempcons.base.cache import write_json
-from tempcons.base.runtime.new_files import all_or_nothing
 from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.base.settings import extension
 from tempcons.base.settings.help import program
-from tempcons.consistency.result_file import StoredResult, write_results
-from tempcons.consistency.settings import PLAN, USED
-from tempcons.consistency.stage_names import MOVED
-from tempcons.networks.module_generator import unwrapped
+from tempcons.consistency.outcome import Outcome
 from tempcons.run.bundled_targets import ALLOW_FLAG
-from tempcons.run.report.report import Run, provenance, write_report
+from tempcons.run.report.outcome import write_outcome
+from tempcons.run.report.report import Run, provenance
 from tempcons.run.report.terminal import print_metrics
 from tempcons.run.stages.each_person import PersonResult, composited_clip
 from tempcons.run.stages.job import Job
@@ -60,44 +57,20 @@ def deliver(edits: Sequence[PersonResult], job: Job) -> dict[str, Path]:
     return files
 
 
-def save_report(
-    report: Run | None, edits: Sequence[PersonResult], files: Mapping[str, Path], job: Job
-) -> dict[str, Path]:
-    """Write the report and log the results, and return ``files`` with the new ones. A photo or draft has no report.
-
-    ``manifest.json`` is written in either case.
-    """
-    assert job.claim is not None, "a dry run writes nothing"
-    staging = job.claim.staging
-    if report is None:
+def save_manifest(job: Job) -> None:
+    """Write ``manifest.json`` of a photo or a draft, which have no report."""
+    if job.claim:
         manifest = {**provenance(job.config, job.clip, job.context), "settings": job.config.composed}
-        write_json(staging / "manifest.json", manifest)
-        return job.claim.publish(files)
-    phase_folders = {name: phase.folder for name, phase in edits[0].references.phases.items() if name != MOVED}
-    original = unwrapped(job.context.family.generator)
-    device = job.context.family.device
-    with all_or_nothing(staging):
-        job.run_log.log_epochs(phase_folders, job.context.cache.reused)
-        write_results(staging, stored_results(report, edits), original, job.config.family.generator, device)
-        all_files = write_report(staging, report, files)
-    all_files = job.claim.publish(all_files)
-    job.run_log.log_settings({name: report.settings[name] for name in (USED, PLAN)})
-    job.run_log.log_results(report.logged, all_files)
+        write_json(job.claim.staging / "manifest.json", manifest)
+
+
+def save_report(outcome: Outcome, report: Run, files: Mapping[str, Path], job: Job) -> dict[str, Path]:
+    """Write the report and log the results, unless this is a dry run. Return ``files`` with the new ones."""
+    if job.claim is None:
+        return {}
+    all_files = job.claim.publish(write_outcome(job.claim.staging, outcome, report, files))
+    outcome.log(job.run_log, report.logged, all_files)
     return all_files
-
-
-def stored_results(report: Run, edits: Sequence[PersonResult]) -> list[StoredResult]:
-    """Return the result of each generated layer of each person. The one that the report measures has its metrics."""
-    results = []
-    for config, _, references, composited in edits:
-        layers = composited.rendered if composited else [(config.edit.name, references)]
-        for name, rendered in layers:
-            last = rendered.last
-            metrics = report.logged if rendered is edits[0].references else {}
-            frame_ids = rendered.edited.frame_ids.tolist()
-            flows = None if last.flows is None else last.generator.own_flows(last.flows)
-            results.append(StoredResult(name, last.codes, unwrapped(last.generator), frame_ids, metrics, flows))
-    return results
 
 
 def print_summary(report: Run | None, files: Mapping[str, Path], job: Job) -> None:

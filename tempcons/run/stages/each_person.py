@@ -1,25 +1,35 @@
-"""Editing the people of a clip one after the other, each on top of the result so far."""
+"""The people of a clip: their settings, their direct edits, and their layers."""
 
 import logging
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from tempcons.compositing.settings import LayerSpec
+from tempcons.compositing.settings import MAX_PER_SCENE, LayerSpec
+from tempcons.consistency.driver import Phases
+from tempcons.consistency.setup.unused_settings import values_read, warn_of_unused_recipe
 from tempcons.faces.tracking.survey import survey_clip
 from tempcons.networks.context import Context
 from tempcons.run.config import Config
-from tempcons.run.person import CompositedPerson, Person, PhaseResults, edit_person
-from tempcons.run.planning.plan import PlannedLayer, without_idle_removals
+from tempcons.run.person import CompositedPerson, Person, PhaseResults, edit_person, layers_of
+from tempcons.run.planning.plan import PlannedLayer, generated, without_idle_removals
+from tempcons.run.planning.unused_settings import warn_of_unused_edit
 from tempcons.run.stages.editors import check_results
 from tempcons.run.stages.job import Job
+from tempcons.run.stages.phases import phases_of_layer, results_of
 from tempcons.run.stages.reference_frames import composited_references, direct_edit, reference_indices
 from tempcons.video.clip_frames import Clip
 
 log = logging.getLogger(__name__)
 
-# Renders the reference frames of a layer, or for None all crops: see :func:`tempcons.run.pipeline.edit_consistently`.
-Method = Callable[[Config, Person, PlannedLayer | None, Context], PhaseResults]
+
+class PersonEdit(NamedTuple):
+    """The layers of one person before the phases."""
+
+    config: Config
+    person: Person
+    layers: list[PlannedLayer]
+    videos: list[Phases]  # of those layers that the generator renders
 
 
 class PersonResult(NamedTuple):
@@ -51,43 +61,67 @@ def _all_faces(config: Config, job: Job) -> list[Config]:
     return [*people[:1], *(replace(person, stitch=stitch) for person in people[1:])]
 
 
-def apply_edit(
-    config: Config, person: Person, earlier: Sequence[PersonResult], job: Job, method: Method
-) -> PersonResult:
-    """Edit an inverted person on top of the ``earlier`` people. Only the first person's phases are logged."""
-    config = replace(config, edit=without_idle_removals(config.edit, person.geometry))
-    if not job.composites:
-        return PersonResult(config, person, method(config, person, None, job.context), None)
-    context = job.context.without_logging() if earlier else job.context
-    config = check_results(config, person, context.without_logging())
-    result = composite_person(config, person, composited_clip(earlier, job), context, method)
-    references = result.references
-    if references is None and config.is_compared:  # the other methods work on the generator's version
+def edit_directly(people: Sequence[tuple[Config, Person]], job: Job) -> list[PersonEdit]:
+    """Plan each person's layers, and edit their frames one by one. Only the first layer's phases will be logged."""
+    edits: list[PersonEdit] = []
+    quiet = job.context.without_logging()
+    for config, person in people:
+        config = replace(config, edit=without_idle_removals(config.edit, person.geometry))
+        layers = [PlannedLayer(config.edit, LayerSpec("replacement", config.edit.domain))]  # all crops, as they are
+        if job.composites:
+            config = check_results(config, person, quiet)
+            layers = layers_of(person, config.edit, config.stitch)
+        asked = [layer for layer in generated(layers) if not layer.spec.precedes_new_glasses]
+        logged = asked[0] if asked and not edits else None
+        contexts = [(layer, job.context if layer is logged else quiet) for layer in generated(layers)]
+        videos = [phases_of_layer(config, person, layer, context) for layer, context in contexts]
+        edits.append(PersonEdit(config, person, layers, videos))
+    return edits
+
+
+def warn_of_unused_settings(edits: Sequence[PersonEdit], job: Job) -> None:
+    """Log a warning for each typed setting of the edit, the losses or the phases that nobody's layers read."""
+    config = job.config
+    typed = config.origin.typed_settings
+    phase = edits[0].config.phase
+    if "wplus" in config.baselines:  # it trains with the settings of phase 1
+        phase = {"direct": "latent", "generator": "both"}.get(phase, phase)
+    warn_of_unused_recipe(typed, [values_read(video, phase) for edit in edits for video in edit.videos])
+    warn_of_unused_edit(typed, config.edit, [layer for edit in edits for layer in edit.layers], job.composites)
+    if "edit" in typed and config.composed.get("people"):
+        log.warning("edit=%s has no effect: people names each person's edit", typed["edit"])
+    if config.excerpt_frames and config.excerpt_frames > MAX_PER_SCENE:
+        log.warning("excerpt_frames counts as %d, the most reference frames that a scene gets", MAX_PER_SCENE)
+
+
+def composite_people(edits: Sequence[PersonEdit], job: Job) -> list[PersonResult]:
+    """Bake each person's layers from the results of their phases, and composite them onto those of the earlier ones."""
+    results: list[PersonResult] = []
+    context = job.context.without_logging()
+    for config, person, layers, videos in edits:
+        rendered = list(map(results_of, videos))
+        if not job.composites:
+            results.append(PersonResult(config, person, rendered[0], None))
+            continue
+        background = composited_clip(results, job)
+        edited = edit_person(
+            person, layers, rendered, config.edit.span, config.stitch, background, context, config.draft
+        )
+        references = edited.references or _without_generator(config, person, edited, context)
+        results.append(PersonResult(config, person, references, edited))
+    return results
+
+
+def _without_generator(config: Config, person: Person, edited: CompositedPerson, context: Context) -> PhaseResults:
+    """Return the frames to evaluate of an edit whose layers are all ready."""
+    if config.is_compared:  # the other methods work on the generator's version
         indices = reference_indices(person, LayerSpec("ready"), config)
-        edited = direct_edit(person, config.edit, indices, replace(config, phase="direct"), context)
-        references = PhaseResults(edited, {})
-    elif references is None:
-        if result.composite.layers:
-            log.info("edit: %s needs no generator; tempcons apply is faster still", config.edit.name)
-        references = composited_references(person, result.clip, context)
-    return PersonResult(config, person, references, result)
+        return PhaseResults(direct_edit(person, config.edit, indices, replace(config, phase="direct"), context))
+    if edited.composite.layers:
+        log.info("edit: %s needs no generator; tempcons apply is faster still", config.edit.name)
+    return composited_references(person, edited.clip, context)
 
 
 def composited_clip(edits: Sequence[PersonResult], job: Job) -> Clip:
     """Return the job's clip with the edits of these people composited into it."""
     return next((edit.composited.clip for edit in reversed(edits) if edit.composited), job.clip)
-
-
-def composite_person(
-    config: Config, person: Person, background: Clip, context: Context, method: Method
-) -> CompositedPerson:
-    """Render the reference frames of each layer, bake the layers, and composite them onto ``background``."""
-    has_logged = False
-
-    def render(layer: PlannedLayer) -> PhaseResults:
-        nonlocal has_logged
-        is_logged = not has_logged and not layer.spec.precedes_new_glasses  # a run has one set of training curves
-        has_logged |= is_logged
-        return method(config, person, layer, context if is_logged else context.without_logging())
-
-    return edit_person(person, config.edit, config.stitch, render, background, context, config.draft)

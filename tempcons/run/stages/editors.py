@@ -10,8 +10,8 @@ from tempcons.editing.config import EditConfig, Trial
 from tempcons.editing.editor import Editor
 from tempcons.networks.context import Context
 from tempcons.run.config import Config
-from tempcons.run.person import Person, PhaseResults, edit_person
-from tempcons.run.planning.plan import PlannedLayer
+from tempcons.run.person import Person, PhaseResults, edit_person, layers_of
+from tempcons.run.planning.plan import generated
 from tempcons.run.stages.job import Job
 from tempcons.run.stages.reference_frames import direct_edit
 from tempcons.video.span import Span
@@ -49,12 +49,12 @@ def check_results(config: Config, person: Person, context: Context) -> Config:
     background = best.clip.at(best.aligned.frame_ids)
     direct = replace(config, phase="direct", anchor=None)
 
-    def render(layer: PlannedLayer) -> PhaseResults:
-        return PhaseResults(direct_edit(best, layer.edit, np.arange(1), direct, context), {})
-
     def composite(part: EditConfig) -> np.ndarray:
-        always = replace(part, span=Span())
-        return edit_person(best, always, config.stitch, render, background, context, quick=True).clip.frames.take(0)
+        plan = layers_of(best, part, config.stitch)
+        edits = (direct_edit(best, layer.edit, np.arange(1), direct, context) for layer in generated(plan))
+        rendered = map(PhaseResults, edits)
+        edited = edit_person(best, plan, rendered, Span(), config.stitch, background, context, quick=True)
+        return edited.clip.frames.take(0)
 
     trial = Trial(best.geometry, background.frames.take(0), composite)
     checked = [part.checked(trial) if part.result_check_weights else part for part in parts]

@@ -4,136 +4,127 @@ import logging
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 import numpy as np
 
 from tempcons.base.frames import Frames
-from tempcons.consistency.additions.step_size import step_metrics
-from tempcons.consistency.metrics.evaluate import VideoMetrics
+from tempcons.consistency.driver import Phases
+from tempcons.consistency.outcome import Outcome, measure_outcome
+from tempcons.consistency.result_file import StoredResult
 from tempcons.consistency.settings import PLAN, USED
-from tempcons.consistency.stage_names import CONTROLS, MOVED, SOURCE, WARP
+from tempcons.consistency.stage_names import MOVED
 from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.inversion.methods import inversion_name
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
 from tempcons.run.baselines.controls import controls
-from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.config import Config
-from tempcons.run.metrics.crops import cached_measurements
 from tempcons.run.metrics.drift import generator_drift
 from tempcons.run.metrics.full_frames import Metrics
 from tempcons.run.metrics.identity import with_identity
 from tempcons.run.metrics.kept_motion import with_kept_motion
-from tempcons.run.person import PhaseResults, without_phases
+from tempcons.run.person import Person, PhaseResults, without_phases
 from tempcons.run.report.full_frames import compare_composited, compared_range
-from tempcons.run.report.report import Run, StepResults, collect_report
+from tempcons.run.report.outcome import report_of
+from tempcons.run.report.report import Run, provenance
 from tempcons.run.stages.each_person import PersonResult, composited_clip
 from tempcons.run.stages.job import Job
-from tempcons.run.stages.measured_frames import measured_indices, measured_part
-from tempcons.run.stages.phases import run_recipe
+from tempcons.run.stages.measured_frames import measured_indices
+from tempcons.run.stages.phases import phases_of
 from tempcons.video.clip_frames import Clip
 
 log = logging.getLogger(__name__)
 
 
-def evaluate(edits: Sequence[PersonResult], job: Job) -> Run | None:
-    """Measure the first person's edit, and return the contents of the report. Photos and drafts are not measured."""
-    if job.is_direct:
-        return None
-    results = evaluate_references(edits[0], job)
-    composited = evaluate_composited(results, edits, job) if job.composites else {}
-    report = collect_report(job.config, results, composited, job.context)
-    used = {"inversion": inversion_name(job.config.inversion), "precision": job.config.trainer.used_precision}
-    settings = {**report.settings, USED: used, PLAN: _plans(edits)}
-    if (recipe := edits[0].references.recipe) is not None:
-        used |= recipe.differences_from(job.config.recipe)
-        settings["residual_motion"] = recipe.residual_motion  # only the loaded generator says for sure
-    return replace(report, settings=settings, curve=list(job.run_log.points.values()))
+def evaluate(edits: Sequence[PersonResult], job: Job) -> tuple[Outcome, Run]:
+    """Measure the first person's edit, and return that with the contents of the report."""
+    config, person, references, _ = edits[0]
+    outcome, shown, videos = measure_references(config, person, references, job)
+    composited = evaluate_composited(shown, edits, job) if job.composites else {}
+    layers = [layer for edit in edits for layer in _generated_layers(edit)]
+    plans = [(name, layer.runner) for name, layer in layers if layer is not references and layer.runner]
+    others = [{"edit": name, **runner.plan.record(runner.trainings)} for name, runner in plans]
+    settings = outcome.settings | {
+        USED: {"inversion": inversion_name(config.inversion)} | outcome.settings[USED],
+        PLAN: outcome.settings[PLAN] | ({"other_layers": others} if others else {}),
+    }
+    outcome = replace(outcome, settings=settings)
+    first, last = np.searchsorted(person.aligned.frame_ids, shown.frame_ids[[0, -1]]).tolist()
+    report = replace(
+        report_of(outcome, job.config.edit.name, person.clip.fps * len(shown.frame_ids) / (last - first + 1)),
+        videos={"input": shown.aligned, **videos},
+        manifest=provenance(job.config, person.clip, job.context),
+        full=composited,
+        are_faces=True,
+        are_references=len(shown.frame_ids) <= last - first,
+        reconstruction=person.reconstruction,
+    )
+    results = [
+        StoredResult.of(name, layer.last, layer.edited.frame_ids, report.logged if layer is references else {})
+        for name, layer in layers
+    ]
+    return outcome, replace(report, results=results)
 
 
-def _plans(edits: Sequence[PersonResult]) -> dict[str, Any]:
-    """Return the plan of the measured layer's phases. Those of further layers and people are in ``other_layers``."""
-    measured = edits[0].references
-    layers = (layer for edit in edits if edit.composited for layer in edit.composited.rendered)
-    others = [{"edit": name, **layer.plan} for name, layer in layers if layer is not measured and layer.plan]
-    return (measured.plan or {}) | ({"other_layers": others} if others else {})
+def _generated_layers(edit: PersonResult) -> list[tuple[str, PhaseResults]]:
+    return edit.composited.rendered if edit.composited else [(edit.config.edit.name, edit.references)]
 
 
-def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
-    """Measure the direct edit, the phases, the baselines and the controls on the aligned crops."""
-    config = edit.config
+def measure_references(
+    config: Config, person: Person, references: PhaseResults, job: Job
+) -> tuple[Outcome, EditedCrops, dict[str, Frames]]:
+    """Measure the direct edit, the phases, the baselines and the controls on the aligned crops.
+
+    Returns:
+        The outcome, the part of the direct edit that the report shows, and the videos of that part, the result last.
+    """
     context = job.context
-    whole = edit.references
-    person = edit.person
-    geometry = person.geometry.select(np.searchsorted(person.aligned.frame_ids, whole.edited.frame_ids))
-    indices = measured_indices(whole.edited, geometry, config)
-    measurements = whole.measurements or cached_measurements(whole.edited, context, indices)
-    edited, phases = measured_part(whole, indices)[:2]
+    whole = references.edited
+    geometry = person.geometry.select(np.searchsorted(person.aligned.frame_ids, whole.frame_ids))
+    phases = references.runner or Phases.of(whole, config.recipe, context, measured_indices(whole, geometry, config))
+    indices = phases.measurements.positions
+    edited = whole if len(indices) == len(geometry) else whole.excerpt(indices)
     geometry = geometry.select(indices)
-    evaluator = measurements.evaluator
-    videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
     baselines = run_baselines(config, edited, geometry, person.latents, context.without_logging())
-    if config.metrics.same_motion_step and MOVED in phases:
-        motion_step = CachedPhases.of(edited, config.recipe, context).moved
-        baselines = {name: motion_step(frames)[0] for name, frames in baselines.items()}
-    measured = {**videos, **baselines}
-    measured |= _controls(whole, indices, config, context)
-    measured[SOURCE] = edited.aligned
-    # The gain of the phases is measured against the warped direct edit, so its pairs count as the result's do.
-    metrics = measurements.table(measured, controls=set(CONTROLS) - {WARP})
-    if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on reference frames
-        metrics = with_kept_motion(metrics, measured, geometry, evaluator.neighbours, edited.aligned, context.cache)
-    _add_changes_of_phases(metrics, whole, edited, config, context)
+    if config.metrics.same_motion_step and MOVED in phases.results:
+        baselines = {name: phases.moved(frames)[0] for name, frames in baselines.items()}
+    trivial = controls(edited, config.recipe if phases.results else None, context) if config.metrics.controls else {}
+    outcome = measure_outcome(phases, job.config.recipe, job.config.composed, job.run_log, baselines | trivial)
+
+    metrics = outcome.measured
+    evaluator = phases.measurements.evaluator
+    source = edited.aligned
+    if config.renders_every_frame and len(whole.frame_ids) == len(person.geometry):  # not on reference frames
+        metrics = with_kept_motion(metrics, outcome.videos, geometry, evaluator.neighbours, source, context.cache)
+    if "phase2" in phases.results:
+        drift = generator_drift(edited, phases.results["phase2"], context)
+        for name in phases.results.keys() - {"phase1"}:
+            metrics[name].summary["drift"] = drift
     if job.face_network is not None:
         device = context.family.device
-        metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, job.face_network, device)
+        metrics = with_identity(metrics, outcome.videos, source, edited.scenes, job.face_network, device)
     if evaluator.gaps:  # a sample is no video to watch
         log.info("metrics: of a sample of %d frames; metrics=all measures all, and writes phase1.mp4", len(indices))
-        videos = {"direct": whole.edited.frames}
-        videos |= {name: stage.frames for name, stage in whole.phases.items() if name != "phase1"}
-        metrics = {name: row.on_frames(whole.edited.frame_ids.tolist()) for name, row in metrics.items()}
-        return StepResults(person, whole.edited, phases, videos, metrics, len(indices))
-    return StepResults(person, edited, phases, {**baselines, **videos}, metrics, len(indices))
+        metrics = {name: row.on_frames(whole.frame_ids.tolist()) for name, row in metrics.items()}
+        videos = {name: stage.frames for name, stage in outcome.stages.items() if name != "phase1"}
+        return replace(outcome, measured=metrics), whole, videos
+    videos = baselines | {name: outcome.videos[name] for name in outcome.stages}
+    return replace(outcome, measured=metrics), edited, videos
 
 
-def _controls(whole: PhaseResults, indices: np.ndarray, config: Config, context: Context) -> dict[str, Frames]:
-    """Return the measured frames of the direct edit with the motion step, and of the optional controls."""
-    videos = {}
-    if config.metrics.controls:
-        edited = measured_part(whole, indices).edited
-        videos = controls(edited, config.recipe if whole.phases else None, context)
-    if MOVED in whole.phases:
-        warped, _ = CachedPhases.of(whole.edited, config.recipe, context).moved(whole.edited.frames)
-        videos[WARP] = warped.select(indices)
-    return videos
-
-
-def _add_changes_of_phases(
-    metrics: dict[str, VideoMetrics], whole: PhaseResults, measured: EditedCrops, config: Config, context: Context
-) -> None:
-    """Add to each stage's metrics how far the codes and the generator have moved."""
-    for name, phase in whole.phases.items():
-        metrics[name].summary.update(step_metrics(whole.edited, phase.codes, config.recipe))
-    if "phase2" in whole.phases:
-        drift = generator_drift(measured, whole.phases["phase2"], context)
-        for name in whole.phases.keys() - {"phase1"}:
-            metrics[name].summary["drift"] = drift
-
-
-def evaluate_composited(results: StepResults, edits: Sequence[PersonResult], job: Job) -> dict[Path, Metrics]:
+def evaluate_composited(shown: EditedCrops, edits: Sequence[PersonResult], job: Job) -> dict[Path, Metrics]:
     """Measure the composited video ("result"), and the same video with layers baked from the direct edit ("direct").
 
     The latter would need a stitch tuning of its own. So with that compositing, only ``metrics.controls`` adds it.
     """
     config = job.config
-    span = compared_range(results, config.every_frame)
+    span = compared_range(job.clip, shown.frame_ids[shown.anchor], config.every_frame)
     clips = {}
     if config.metrics.controls or not any(edit.config.stitch.tuning for edit in edits):
         clips["direct"] = _composited_without_phases(edits, job, span)
     clips["result"] = composited_clip(edits, job)
-    return compare_composited(results, clips, span, job.context)
+    return compare_composited(edits[0].person, clips, span, job.context)
 
 
 def _composited_without_phases(edits: Sequence[PersonResult], job: Job, span: range) -> Clip:
@@ -153,6 +144,6 @@ def run_baselines(
     if config.compare is not None:
         phase = "both" if config.phase == "direct" else config.phase
         recipe = replace(config.compare, residual_motion=False) if config.metrics.same_motion_step else config.compare
-        compared = run_recipe(phase, replace(edited, unedited=None), geometry, recipe, config, context)
-        videos[f"recipe_{recipe.recipe}"] = compared.last.frames
+        *_, last = phases_of(edited, geometry, recipe, config, context).run(phase).values()
+        videos[f"recipe_{recipe.recipe}"] = last.frames
     return videos

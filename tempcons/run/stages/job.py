@@ -19,10 +19,8 @@ from tempcons.networks.training.gpu import describe_device
 from tempcons.networks.training.run_log import RunLog
 from tempcons.run.config import Config
 from tempcons.run.metrics.identity import FaceNetwork, load_face_network
-from tempcons.run.planning.unused_settings import warn_of_unused_settings
 from tempcons.run.preflight import check_invertible, prepare_run, time_left
 from tempcons.run.stages.style_size import family_for_styles
-from tempcons.run.stages.unused_recipe import warn_of_unused_recipe
 from tempcons.video.clip import read_clip
 from tempcons.video.clip_frames import Clip
 
@@ -86,8 +84,6 @@ def open_job(config: Config, folder: Path, claim: Claim | None = None) -> Iterat
     is_photo = len(source.frames) == 1
     if claim:
         claim.reserve(*_output_names(config, is_photo))
-    warn_of_unused_settings(config.edit, config.composed, is_photo or config.composites)
-    warn_of_unused_recipe(config, family, len(source.frames))
     # Without phases there is nothing to log, and W&B takes seconds to start.
     loggers = [] if is_photo or config.draft or config.dry_run else config.logger
     staging = claim.staging if claim else folder

@@ -7,7 +7,6 @@ from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.openings import closed_eyes, lid_gaps
 from tempcons.run.config import Config
-from tempcons.run.person import PhaseResults
 
 MAX_REFERENCES = 32  # at most this many reference frames are measured, unless every frame is rendered
 MAX_WHOLE = 128  # frames up to which a composited clip is measured whole
@@ -31,11 +30,3 @@ def measured_indices(edited: EditedCrops, geometry: Geometry, config: Config) ->
     closed = np.flatnonzero(closed_eyes(lid_gaps(geometry.points)))
     blinks = closed[evenly_spaced(len(closed), min(len(closed), BLINK_FRAMES))]
     return np.unique([*runs.flat, edited.anchor, *blinks])
-
-
-def measured_part(rendered: PhaseResults, indices: np.ndarray) -> PhaseResults:
-    """Restrict reference frames to their :func:`measured_indices`."""
-    if len(indices) == len(rendered.edited.frame_ids):
-        return rendered
-    phases = {name: phase.select(indices) for name, phase in rendered.phases.items()}
-    return PhaseResults(rendered.edited.excerpt(indices), phases)

@@ -1,10 +1,13 @@
 """The phases on a face, with the anchors that a recipe chooses for them."""
 
 from dataclasses import replace
+from typing import cast
 
 import numpy as np
 
+from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.compositing.reference_frames import FRONTAL_SINE, frame_quality
+from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import AnchorWindow, anchor_windows
 from tempcons.consistency.settings import Recipe
 from tempcons.consistency.stage_names import MOVED
@@ -12,23 +15,37 @@ from tempcons.faces import mesh
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
-from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.config import Config
-from tempcons.run.person import PhaseResults
+from tempcons.run.person import Person, PhaseResults
+from tempcons.run.planning.plan import PlannedLayer
 from tempcons.run.stages.measured_frames import measured_indices
+from tempcons.run.stages.reference_frames import direct_edit, reference_indices
 
 
-def run_recipe(
-    phase: str, edited: EditedCrops, geometry: Geometry, recipe: Recipe, config: Config, context: Context
-) -> PhaseResults:
-    """Run the phases that ``phase`` selects on a direct edit, given the geometry of its frames."""
+def phases_of_layer(config: Config, person: Person, layer: PlannedLayer, context: Context) -> Phases:
+    """Edit a layer's reference frames one by one, and return their phases, which haven't run yet."""
+    kind = layer.spec.kind
+    indices = reference_indices(person, layer.spec, config)
+    is_baked = config.composites or len(person.clip.frames) == 1
+    note = f"as {kind} layer from {len(indices)} reference frames" if is_baked else f"on {len(indices)} frames"
+    with logged_stage("direct edit", f"{layer.edit.name}, {note}"):
+        edited = direct_edit(person, layer.edit, indices, config, context, is_baked, kind == "replacement")
+    return phases_of(edited, person.geometry.select(indices), config.recipe_of(kind), config, context)
+
+
+def phases_of(edited: EditedCrops, geometry: Geometry, recipe: Recipe, config: Config, context: Context) -> Phases:
+    """Return the phases of a direct edit, given the geometry of its frames."""
     edited = with_anchors(edited, geometry, recipe, config)
-    phases = CachedPhases.of(edited, recipe, context, measured_indices(edited, geometry, config))
-    results = phases.run(phase)
+    return Phases.of(edited, recipe, context, measured_indices(edited, geometry, config))
+
+
+def results_of(phases: Phases) -> PhaseResults:
+    """Return what a layer is baked from, once the :func:`phases_of` its reference frames have run."""
+    edited = cast(EditedCrops, phases.video)
     before = edited.unedited
-    if MOVED in results and before is not None and edited.domain == "in":  # its layer holds the difference of the two
+    if MOVED in phases.results and before is not None and edited.domain == "in":  # its layer holds their difference
         before = phases.restore_motion(before)
-    return PhaseResults(edited, results, phases.measurements, before, phases.used_recipe, phases.plan_record(phase))
+    return PhaseResults(edited, phases, before)
 
 
 def with_anchors(edited: EditedCrops, geometry: Geometry, recipe: Recipe, config: Config) -> EditedCrops:

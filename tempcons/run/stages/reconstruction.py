@@ -20,11 +20,11 @@ FIT_GENERATOR = "Use an inversion that fits the generator to the person, such as
 
 
 def with_reconstruction(person: Person, config: Config, context: Context) -> Person:
-    """Measure a person's reconstruction, and warn if it fails. A draft has none, nor has an edit without codes.
+    """Measure a person's reconstruction, and warn if it fails. A draft has none.
 
     Where the frames' own detail fails, nothing else would help, so the delivered video fades to the source there.
     """
-    if config.draft or not config.generated_parts:
+    if config.draft:
         return person
     reconstruction = measure_reconstruction(person.latents, person.geometry.select(person.inverted_indices), context)
     name = inversion_name(config.inversion)

@@ -80,4 +80,4 @@ def composited_references(person: Person, composited: Clip, context: Context) ->
     )
     unedited = Rendering(codes=latents.codes, generator=latents.generator, frames=aligned.frames)
     edited = replace(unedited, frames=store_crops(crops, context.cache).frames)
-    return PhaseResults(EditedCrops.of(edited, unedited, aligned, domain="in"), {})
+    return PhaseResults(EditedCrops.of(edited, unedited, aligned, domain="in", has_gaps=True))

@@ -3,27 +3,20 @@
 import json
 import os
 import re
-import shlex
 import sys
-from collections.abc import Sequence
 from typing import Any
 
-from hydra.core.override_parser.types import Glob
 from omegaconf import DictConfig, OmegaConf, flag_override
 from omegaconf.errors import OmegaConfBaseException
 
 from tempcons.base.settings.argument import Argument, is_within, key_value_pairs, setting_name
-from tempcons.base.settings.help import program
-from tempcons.base.settings.hydra_internals import parse_overrides
-from tempcons.base.settings.quoting import CLIP, GLOB, is_parsable, override_values, quote_argument, quoted_if_needed
+from tempcons.base.settings.nested import flattened, format_value
+from tempcons.base.settings.quoting import CLIP, override_values, quote_argument, quoted_if_needed
 from tempcons.base.settings.swept import sweep_arguments, swept_settings
 from tempcons.errors import ConfigError
-from tempcons.run.arguments import DRY_RUN
-from tempcons.run.nested_settings import flattened, format_value
+from tempcons.run.clip_sets import clips_in
 from tempcons.run.record import clip_content
 from tempcons.run.sweep.search import is_search
-from tempcons.video.clip import DEMO
-from tempcons.video.clip_sets import clips_in_set, matching_clips
 
 # A run takes only one option of each of these groups.
 SINGLE_GROUPS = ("clip", "edit", "inversion", "family", "domain", "budget", "stitch", "compare", "flow")
@@ -73,7 +66,7 @@ def expand_clips(config: DictConfig) -> None:
         values = list(OmegaConf.create(values, parent=config))
     except OmegaConfBaseException:  # the path is missing, or depends on a swept setting
         return
-    sets = [_clips_in(value) for value in values]
+    sets = [clips_in(value) for value in values]
     if not any(sets):
         return
     unresolved: Any = OmegaConf.to_container(config.clip)
@@ -98,28 +91,3 @@ def expand_clips(config: DictConfig) -> None:
     if len(names) > LISTED_CLIPS:
         names[LISTED_CLIPS:] = [f"and {len(names) - LISTED_CLIPS} more"]
     print(f"clips: {len(clips)}", *names, sep="\n  ", flush=True)
-
-
-def check_single_clip(config: DictConfig, hydra: Any, arguments: Sequence[str]) -> None:
-    """Raise TempconsError if a run without ``-m`` was given a set of clips. The remedy repeats its ``arguments``."""
-    settings = [argument for argument in arguments if argument not in ("--dry-run", DRY_RUN)]
-    remedy = f"to edit each clip, run: {program()} -m {shlex.join(settings)}"
-    path = OmegaConf.select(config, CLIP, throw_on_resolution_failure=False)
-    if _clips_in(path):
-        raise ConfigError("clip", f"{path} is a set of clips", remedy)
-    has_clips_in_grid = CLIP in (hydra.sweeper.get("params") or {})
-    if has_clips_in_grid and path == DEMO and CLIP not in map(setting_name, hydra.overrides.task):
-        raise ConfigError("clip", "the experiment has its clips in the grid of a sweep", remedy)
-
-
-def _clips_in(value: Any) -> list[str] | None:
-    """Like :func:`clips_in_set`, for any value of the setting: also a list, or Hydra's ``glob()``."""
-    if OmegaConf.is_list(value):
-        return [clip for item in value for clip in _clips_in(item) or [str(item)]]
-    if not value:
-        return None
-    if not (match := re.fullmatch(GLOB, str(value))):
-        return clips_in_set(str(value))
-    argument = f"{CLIP}={value}"
-    parsed = parse_overrides([argument])[0].value() if is_parsable(argument) else None  # Hydra can't read accents
-    return matching_clips(parsed.include, parsed.exclude) if isinstance(parsed, Glob) else matching_clips([match[1]])

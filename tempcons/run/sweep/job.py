@@ -20,13 +20,13 @@ from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.named_inputs import named_inputs
 from tempcons.base.settings.origin import Origin
-from tempcons.base.settings.recipes import plain_values
 from tempcons.errors import MissingWeightsError, TempconsError, describe_error, first_cause
 from tempcons.networks.training.job_log import begin_attempt
 from tempcons.networks.training.logger_settings import log_destinations
 from tempcons.networks.weights.registry import why_unavailable
 from tempcons.run.hydra_files import files_of_job
-from tempcons.run.record import code_digests, recorded
+from tempcons.run.record import code_digests
+from tempcons.run.start import run
 from tempcons.run.sweep.gpu import reserve_gpu
 from tempcons.run.sweep.history import note_launch
 from tempcons.run.sweep.launchers import check_devices
@@ -75,27 +75,6 @@ def _status_after(error: Exception, folder: Path) -> dict[str, str]:
     text = describe_error(cause)
     log.error("%s failed: %s", folder.name, text, exc_info=not isinstance(cause, TempconsError))
     return {"state": "failed", "error": text, "traceback": traceback.format_exc()}
-
-
-def run(config: DictConfig, folder: Path) -> dict[str, float]:
-    """Check the configuration and that the clip exists, then run the pipeline; with ``codes``, only the phases."""
-    origin = job_origin()
-    if config.get("codes") is not None:
-        from tempcons.run.own_codes import run_on_codes
-
-        with recorded(folder, plain_values(config, throw_on_missing=False), origin):
-            return run_on_codes(config, folder, origin)
-    # Imported here so that invalid settings are reported before the pipeline loads, which takes seconds.
-    from tempcons.run.config import parse
-    from tempcons.video.clip import DEMO, find_source
-
-    settings = parse(config, origin)
-    if settings.clip.path != DEMO:  # the demo clip may have to be downloaded first
-        find_source(settings.clip)
-    from tempcons.run import pipeline
-
-    with recorded(folder, settings.composed, origin):
-        return pipeline.run_pipeline(settings, folder)
 
 
 def run_once(config: DictConfig, folder: Path) -> dict[str, float]:

@@ -13,11 +13,11 @@ from tempcons.base.cache import make_key
 from tempcons.base.settings.argument import is_within, setting_name
 from tempcons.base.settings.help import edits, program
 from tempcons.base.settings.hydra_internals import parse_overrides
+from tempcons.base.settings.nested import flattened
 from tempcons.base.settings.quoting import CLIP
 from tempcons.base.settings.saved_run import find_saved_config, load_saved_run, read_when_written
 from tempcons.base.settings.swept import sweep_arguments, swept_settings
 from tempcons.errors import TempconsError
-from tempcons.run.nested_settings import flattened
 from tempcons.run.record import NOT_IN_KEY, affects_result, input_contents
 
 

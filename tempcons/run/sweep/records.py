@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import Any
 
 from tempcons.base.runtime.run_files import RECORD
+from tempcons.base.settings.nested import flattened, format_value
 from tempcons.base.settings.origin import COMMAND_LINE
 from tempcons.base.settings.quoting import CLIP, FILES
 from tempcons.base.settings.saved_run import SavedRun, load_saved_run
 from tempcons.errors import InputError, TempconsError
-from tempcons.run.nested_settings import flattened, format_value
 from tempcons.run.record import FORMAT, affects_result, damaged, read_json, used_settings
 from tempcons.run.saved.earlier_releases import TARGETS
 from tempcons.run.sweep.folders import is_job, run_status

@@ -27,8 +27,8 @@ from tempcons.networks.family import Family, load_family
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.weights import registry
 from tempcons.run.config import Config
-from tempcons.run.person import CompositedPerson, Person, PhaseResults, edit_person, invert_person
-from tempcons.run.planning.plan import PlannedLayer, plan_layers
+from tempcons.run.person import CompositedPerson, Person, PhaseResults, edit_person, invert_person, layers_of
+from tempcons.run.planning.plan import PlannedLayer, generated, plan_layers
 from tempcons.run.preflight import fetch_files
 from tempcons.studio.filters.filter import Filter
 from tempcons.video.clip import read_clip
@@ -85,12 +85,14 @@ class FrameEditor:
         def render(layer: PlannedLayer) -> PhaseResults:
             index = current if layer.spec.kind == "replacement" else best
             key = make_key("edit", {"edit": repr(layer.edit.parts), "latents": person.latents.key, "frame": index})
-            return PhaseResults(self._cached("edit", key, lambda: self._direct_edit(person, index, layer.edit)), {})
+            return PhaseResults(self._cached("edit", key, lambda: self._direct_edit(person, index, layer.edit)))
 
         clip = self.person.clip.select(np.flatnonzero(self.person.clip.frame_ids == frame_id))
         clip = clip if background is None else replace(clip, frames=Frames(background[None]))
         stitch = replace(self.stitch, tuning=None)
-        return edit_person(person, edit, stitch, render, clip, self.context, quick=True)
+        plan = layers_of(person, edit, stitch)
+        rendered = map(render, generated(plan))
+        return edit_person(person, plan, rendered, edit.span, stitch, clip, self.context, quick=True)
 
     def _direct_edit(self, person: Person, index: int, edit: EditConfig) -> EditedCrops:
         """Render one aligned frame without and with an edit."""

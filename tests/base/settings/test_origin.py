@@ -6,8 +6,8 @@ from command_line import train
 from lab import write
 
 from tempcons import compose
+from tempcons.base.settings.nested import flattened
 from tempcons.errors import ConfigError
-from tempcons.run.nested_settings import flattened
 
 pytestmark = pytest.mark.settings
 

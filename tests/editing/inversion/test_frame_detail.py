@@ -15,6 +15,7 @@ import tempcons
 from tempcons.base.cache import Cache, make_key
 from tempcons.base.frames import Frames, to_images
 from tempcons.base.warp import downscale
+from tempcons.consistency.driver import Phases
 from tempcons.consistency.result_file import StoredResult, write_results
 from tempcons.editing.edit import edit
 from tempcons.editing.inversion.methods import PTI, Joint
@@ -24,7 +25,6 @@ from tempcons.networks.context import Context
 from tempcons.networks.family import load_family, load_generator_file
 from tempcons.networks.render import render_frames
 from tempcons.networks.weights.settings import MOBILE
-from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.metrics.reconstruction import psnr
 from tempcons.video.clip import read_clip
 
@@ -144,13 +144,13 @@ def test_pivotal_tuning_keeps_the_detail_of_its_pivot(aligned, context):
 def sketched(aligned, latents, context):
     config = parsed(*SETTINGS, "edit=nada_sketch", "phase1.epochs=1", "phase1.steps=1", "phase2.steps=2")
     edited = edit(latents, aligned, config.edit, context, with_unedited=False)
-    return edited, config.recipe, CachedPhases.of(edited, config.recipe, context).run()
+    return edited, config.recipe, Phases.of(edited, config.recipe, context).run()
 
 
 def test_a_style_gets_the_motion_step_only_on_request(sketched, context):
     edited, recipe, results = sketched
     assert list(results) == ["phase1", "phase2"]
-    assert "moved" in CachedPhases.of(edited, replace(recipe, residual_motion=True), context).run()
+    assert "moved" in Phases.of(edited, replace(recipe, residual_motion=True), context).run()
 
 
 def test_the_phases_change_the_codes_but_not_their_keys(sketched):

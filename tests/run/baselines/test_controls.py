@@ -9,9 +9,9 @@ from tiny import FRAMES, tiny_edited, tiny_recipe
 from torch import Tensor
 
 from tempcons.base.frames import Frames, to_frames
+from tempcons.consistency.driver import Phases
 from tempcons.networks.flow import DISFlow
 from tempcons.run.baselines.controls import controls, flow_warped_mean, smooth_codes
-from tempcons.run.cached_phases import CachedPhases
 
 
 class PairFlow:
@@ -81,4 +81,4 @@ def test_the_controls_get_the_warp_that_the_result_gets(tmp_path):
     assert warped.keys() == plain.keys() == {"smoothed_codes", "flow_warped_mean"}
     for name, frames in warped.items():
         before = plain[name]
-        assert frames.digest == CachedPhases.of(edited, recipe, context).moved(before)[0].digest != before.digest
+        assert frames.digest == Phases.of(edited, recipe, context).moved(before)[0].digest != before.digest

@@ -7,14 +7,13 @@ import pytest
 import torch
 from composed import parsed
 
+from experiments.one_person import edit_alone
 from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames
 from tempcons.faces import mesh
 from tempcons.networks.context import Context
 from tempcons.networks.family import load_family
 from tempcons.run.person import invert_person
-from tempcons.run.pipeline import edit_consistently
-from tempcons.run.stages.each_person import composite_person
 from tempcons.run.stages.reconstruction import with_reconstruction
 from tempcons.video.clip import read_clip
 
@@ -62,8 +61,7 @@ def test_a_lost_eye_is_named_and_the_video_fades_to_the_source_there(one_eyed, c
 
     direct = replace(config, phase="direct")
     faded, unfaded = (
-        composite_person(direct, each, each.clip, context, edit_consistently).clip.frames.take(slice(None)).astype(int)
-        for each in (checked, one_eyed)
+        edit_alone(direct, each, context).clip.frames.take(slice(None)).astype(int) for each in (checked, one_eyed)
     )
     source = checked.clip.frames.take(slice(None))
 
