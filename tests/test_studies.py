@@ -18,11 +18,11 @@ from torchmetrics.functional.image import peak_signal_noise_ratio
 
 import tempcons
 from tempcons.base.frames import to_frames
-from tempcons.base.runtime.time_left import run_stages
 from tempcons.errors import TempconsError
 from tempcons.networks.family import load_generator_file
 from tempcons.networks.weights.load import load_mapper
 from tempcons.networks.weights.registry import require_file
+from tempcons.studio.app.time_left import run_stages
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_plots")]
 

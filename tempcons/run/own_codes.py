@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 import torch
 import torch.nn.functional as F
-from omegaconf import DictConfig, OmegaConf, open_dict
+from omegaconf import DictConfig
 from torch import Tensor, nn
 
 from tempcons.base.cache import Cache
@@ -21,23 +21,21 @@ from tempcons.base.runtime.run_files import REPORT
 from tempcons.base.settings.argument import is_within
 from tempcons.base.settings.components import Component
 from tempcons.base.settings.named_inputs import named_inputs
-from tempcons.base.settings.nested import flattened
 from tempcons.base.settings.origin import Origin
-from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import build_dataclass, convert_value
-from tempcons.consistency.setup.method import SPATIAL, build_method
+from tempcons.consistency.setup.method import build_method, resolve_without_edit
 from tempcons.errors import ConfigError, InputError
 from tempcons.networks.device import explain_memory
 from tempcons.networks.family import build_module, load_family_generator
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.module_generator import ModuleGenerator
 from tempcons.networks.training.run_log import RunLog
-from tempcons.networks.training.settings import TrainerConfig, computes_on_gpu
+from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.networks.weights.run_result import ResultFile
 from tempcons.networks.weights.settings import FamilyConfig
 from tempcons.run.codes_file import find_result, in_shape, read_codes
-from tempcons.run.config import SETTINGS, MetricsConfig, OutputConfig
+from tempcons.run.config import MetricsConfig, OutputConfig
 from tempcons.run.record import used_settings
 from tempcons.run.report.outcome import report_of, write_outcome
 from tempcons.run.report.terminal import print_metrics
@@ -67,7 +65,8 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
     typed = origin.typed_values
     if unused := [name for name in typed if is_within(name, *UNUSED)]:
         log.warning("a run on your own codes ignores %s", ", ".join(unused))
-    _, composed = _resolved(config, origin, path.stem, is_spatial=False)
+    own_config = copy.deepcopy(config)
+    _, composed = resolve_without_edit(own_config, origin, path.stem)
     trainer = TrainerConfig.from_settings(composed["trainer"], {})
     build_dataclass(MetricsConfig, composed["metrics"], "metrics")
     output = build_dataclass(OutputConfig, composed["output"], "output")
@@ -81,13 +80,12 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
         _check_neighbours(result, slice(frame_ids[0], frame_ids[-1] + 1) if clip is None else slice(None))
         _check_generator(result, generator)
     codes = _in_declared_shape(codes, generator, family.name, path)
-    raw, composed = _resolved(config, origin, path.stem, is_spatial=codes.ndim > 3)
     check_folder(Path(output.cache))
 
     source = None if clip is None else lambda adapted: _resized(clip, adapted)
     fps = clip.fps if clip else (clip_config.fps or FOLDER_FPS) / clip_config.stride
     cache = Cache(Path(output.cache))
-    method = build_method(generator, codes, raw, composed, origin, source, None, frame_ids, fps, cache=cache)
+    method = build_method(generator, codes, own_config, origin, source, None, frame_ids, fps, path.stem, cache)
     with claim_folder(folder, named_inputs(config)) as claim:
         claim.reserve(*REPORT)
         with (
@@ -102,17 +100,6 @@ def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, 
     print_metrics(report)
     print(f"video: {files['side_by_side']}\nreport: {folder / 'report.html'}")
     return run_log.last_values
-
-
-def _resolved(config: DictConfig, origin: Origin, name: str, is_spatial: bool) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Return :func:`resolve_settings` without an edit. Spatial codes have other defaults in the default recipe."""
-    config = copy.deepcopy(config)
-    with open_dict(config):
-        config.edit = {"name": name}
-    if is_spatial and config.recipe == "tempcons" and (given := origin.set_after("recipe/tempcons")) is not None:
-        for setting in SPATIAL.keys() - flattened(given).keys():
-            OmegaConf.update(config, setting, SPATIAL[setting])
-    return resolve_settings(config, SETTINGS, origin, computes_on_gpu(config))
 
 
 def _select_frames(codes: Tensor, clip: Clip | None, config: ClipConfig, path: Path) -> tuple[Tensor, np.ndarray]:

@@ -2,17 +2,14 @@
 
 import logging
 import random
-from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 
 import numpy as np
 import torch
 
-from tempcons.base.cache import make_key
 from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.base.runtime.new_files import check_folder
 from tempcons.base.runtime.threads import limit_threads
-from tempcons.base.runtime.time_left import equivalent_frames, log_time_left, on_references, run_stages
 from tempcons.consistency.setup.checks import check_components
 from tempcons.errors import ConfigError
 from tempcons.networks.device import pick_device
@@ -23,7 +20,6 @@ from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.networks.weights.settings import MOBILE
 from tempcons.run.config import Config
 from tempcons.video.clip import DEMO
-from tempcons.video.clip_frames import Clip
 
 
 def prepare_run(config: Config, folder: Path) -> torch.device:
@@ -57,29 +53,6 @@ def check_invertible(family: Family, config: Config) -> None:
             "A run with inversion=pti gives a generator for other clips of the person"
         )
         raise ConfigError("family", finding, remedy)
-
-
-def time_left(config: Config, clip: Clip) -> AbstractContextManager:
-    """Return a context that logs the run's time left, based on this machine's last run with the same settings."""
-    if config.phase != "full" or config.draft or config.dry_run or len(clip.frames) == 1 or not config.generated_parts:
-        return nullcontext()
-    work = {name: config.composed[name] for name in ("family", "inversion", "trainer", "phase1", "phase2")}
-    name = make_key("seconds", {**work, "every_frame": config.renders_every_frame})
-    stages = run_stages([_expected_layers(person) for person in (config, *config.others)])[1:]  # the clip has been read
-    if (
-        config.excerpt_frames
-        and not config.renders_every_frame
-        and all(p.layer != "replacement" for p in config.edit.parts)
-    ):
-        stages = on_references(stages)
-    is_typical = not config.renders_every_frame and not config.trainer.uses_gpu and config.family.generator == MOBILE
-    frames = equivalent_frames(len(clip.frames), clip.frames.size)
-    return log_time_left(stages, frames, Path(config.output.cache, "seconds", f"{name}.json"), is_typical)
-
-
-def _expected_layers(config: Config) -> int:
-    """Estimate the number of layers, each with its own phases, before the face is known."""
-    return 1 if config.edit.domain == "out" else len({(part.layer, repr(part.surface)) for part in config.edit.parts})
 
 
 def fetch_files(config: Config) -> None:

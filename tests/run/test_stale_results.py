@@ -284,7 +284,7 @@ CODE_OF_INPUTS = {
 
 
 # These are called back during a stage, for its progress and logs, and by imports.
-LISTENERS = {"tempcons.base.runtime.time_left", "tempcons.networks.training.run_log", "tempcons.compat.import_hook"}
+LISTENERS = {"tempcons.studio.app.time_left", "tempcons.networks.training.run_log", "tempcons.compat.import_hook"}
 
 
 @pytest.mark.slow

@@ -12,10 +12,7 @@ log = logging.getLogger(__name__)
 
 # The loggers whose INFO messages the terminal leaves out. Those of progress show after a long silence.
 DETAILS = ("tempcons.base.cache", "tempcons.consistency", "tempcons.editing.inversion")
-PROGRESS = (
-    *("tempcons.base.runtime.progress", "tempcons.base.runtime.time_left.updates"),
-    "tempcons.networks.training.callbacks",
-)
+PROGRESS = ("tempcons.base.runtime.progress", "tempcons.networks.training.callbacks")
 MAX_SILENCE_S = 120.0
 
 _is_in_stage = ContextVar("is_in_stage", default=False)

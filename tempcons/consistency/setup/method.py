@@ -1,17 +1,19 @@
 """Builds the edited video and the phases for a user's own generator and codes."""
 
 import logging
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple
 
 import numpy as np
+from omegaconf import DictConfig, OmegaConf, open_dict
 from torch import Tensor, nn
 
 from tempcons.base.cache import Cache
 from tempcons.base.runtime.threads import limit_threads
 from tempcons.base.settings.argument import is_within, setting_name
 from tempcons.base.settings.cli import check_values, compose_overrides
+from tempcons.base.settings.nested import flattened
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.recipes import choose_domain
 from tempcons.base.settings.resolve import bundled_names, resolve_settings
@@ -74,39 +76,45 @@ def set_up(
     generator: nn.Module, codes: Tensor, settings: Sequence[str], source: Tensor | None, sample_codes: Sampler | None
 ) -> Method:
     """Check the arguments of :func:`tempcons.make_consistent`, load the networks, and render the direct edit."""
-    is_tensor = isinstance(codes, Tensor)
-    overrides = _overrides(settings, on_gpu=is_tensor and codes.is_cuda, is_spatial=is_tensor and codes.ndim > 3)
+    overrides = _overrides(settings, on_gpu=isinstance(codes, Tensor) and codes.is_cuda)
     config = compose_overrides(overrides)
-    origin = Origin.of_overrides(overrides)
-    raw, composed = resolve_settings(config, [*RECIPE, *bundled_names()], origin, computes_on_gpu(config))
     read_source = None if source is None else lambda _: source
-    typed = Origin.of_overrides(settings).typed_settings
-    return build_method(generator, codes, raw, composed, origin, read_source, sample_codes, typed=typed)
+    return build_method(generator, codes, config, Origin.of_overrides(overrides), read_source, sample_codes)
+
+
+def resolve_without_edit(config: DictConfig, origin: Origin, name: str) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Return :func:`resolve_settings` for codes that are edited already. Their name takes the place of the edit."""
+    with open_dict(config):
+        config.edit = {"name": name}
+    return resolve_settings(config, [*RECIPE, *bundled_names()], origin, computes_on_gpu(config))
 
 
 def build_method(
     generator: nn.Module,
     codes: Tensor,
-    raw: dict[str, Any],
-    composed: dict[str, Any],
+    config: DictConfig,
     origin: Origin,
     source: Callable[[ImageGenerator], Tensor] | None,
-    sample_codes: Sampler | None,
+    sample_codes: Sampler | None = None,
     frame_ids: np.ndarray | None = None,
     fps: float = USUAL_FPS,
-    typed: Mapping[str, Any] | None = None,
+    name: str = "codes",
     cache: Cache | None = None,
 ) -> Method:
-    """Like :func:`set_up`, for settings that are already composed; see :func:`resolve_settings`.
+    """Like :func:`set_up`, for settings that are already composed. It changes them.
 
     Args:
         source: returns the source frames (T, 3, H, W), given the generator whose size they must have.
         frame_ids: (T,) None numbers the frames from 0.
-        typed: the settings that the user has named; None for all of the overrides.
     """
+    codes = checked_codes(codes)
+    if codes.ndim > 3 and config.recipe == "tempcons" and (given := origin.set_after("recipe/tempcons")) is not None:
+        for setting in SPATIAL.keys() - flattened(given).keys():
+            OmegaConf.update(config, setting, SPATIAL[setting])
+    raw, composed = resolve_without_edit(config, origin, name)
     domain = choose_domain(raw["domain"], "out" if source is None else "in", origin)
     family = build_dataclass(FamilyConfig, composed["family"], "family")
-    settings = build_method_settings(raw | {"domain": domain, "edit": {}}, composed)
+    settings = build_method_settings(raw | {"domain": domain}, composed)
     trainer = settings.trainer
     anchor = settings.anchor
     every_epochs = convert_value(int, composed["metrics"]["every_epochs"], "metrics.every_epochs")
@@ -115,7 +123,6 @@ def build_method(
         _check_without_source(settings)
     logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)
     check_components(family, [settings.recipe], trainer, settings.logger)
-    codes = checked_codes(codes)
     ids = list(range(len(codes))) if frame_ids is None else frame_ids.tolist()
     if anchor is not None and anchor not in ids:
         raise ConfigError("config", f"anchor = {anchor} is not a frame", f"the frames are {ids[0]} to {ids[-1]}")
@@ -156,7 +163,7 @@ def build_method(
     if settings.phase in ("both", "full") and not adapted.num_layers:
         log.warning("phase 2 is skipped, as the generator has no weights")
         settings = replace(settings, phase="latent")
-    warn_of_unused_recipe(origin.typed_settings if typed is None else typed, [values_read(phases, settings.phase)])
+    warn_of_unused_recipe(origin.typed_settings, [values_read(phases, settings.phase)])
     return Method(phases, settings)
 
 
@@ -169,7 +176,7 @@ def _check_without_source(settings: MethodSettings) -> None:
         raise ConfigError("config", "a callback monitors e_warp_lai2018, which needs the source frames", remedy)
 
 
-def _overrides(settings: Sequence[str], on_gpu: bool, is_spatial: bool) -> list[str]:
+def _overrides(settings: Sequence[str], on_gpu: bool) -> list[str]:
     """Return a user's settings after the defaults of ``make_consistent``; ConfigError for one that it doesn't read."""
     names = list(map(setting_name, settings))
     for name in names:
@@ -180,9 +187,5 @@ def _overrides(settings: Sequence[str], on_gpu: bool, is_spatial: bool) -> list[
         defaults.append("logger.wandb=disabled")
     if not on_gpu and "trainer" not in names:
         defaults.append("trainer.accelerator=cpu")
-    has_our_recipe = "recipe" not in names or "recipe=tempcons" in settings
-    if is_spatial and has_our_recipe:
-        defaults += [f"{name}={value or 'null'}" for name, value in SPATIAL.items() if name not in names]
-    overrides = [*defaults, *settings]
-    check_values(overrides)
-    return overrides
+    check_values(settings)
+    return [*defaults, *settings]

@@ -19,7 +19,7 @@ from tempcons.networks.training.gpu import describe_device
 from tempcons.networks.training.run_log import RunLog
 from tempcons.run.config import Config
 from tempcons.run.metrics.identity import FaceNetwork, load_face_network
-from tempcons.run.preflight import check_invertible, prepare_run, time_left
+from tempcons.run.preflight import check_invertible, prepare_run
 from tempcons.run.stages.style_size import family_for_styles
 from tempcons.video.clip import read_clip
 from tempcons.video.clip_frames import Clip
@@ -96,8 +96,7 @@ def open_job(config: Config, folder: Path, claim: Claim | None = None) -> Iterat
             part.log_texts()
         if is_photo:
             log.info("%s is a photo, so the phases and the metrics are skipped", source.source.name)
-        with time_left(config, source):
-            yield Job(config, folder, claim, source, context, run_log, face_network)
+        yield Job(config, folder, claim, source, context, run_log, face_network)
 
 
 def _output_names(config: Config, is_photo: bool) -> list[str]:

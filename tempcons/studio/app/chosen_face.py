@@ -13,7 +13,6 @@ from typing import NamedTuple
 import numpy as np
 
 from tempcons.base.frames import evenly_spaced
-from tempcons.base.runtime.time_left import INVERSION, equivalent_frames
 from tempcons.base.settings.per_person import face_box_at
 from tempcons.errors import FaceChoiceError, TempconsError
 from tempcons.faces.detection import Detection
@@ -24,6 +23,7 @@ from tempcons.studio.app.library import Choice
 from tempcons.studio.app.opening import Opened, clamp_part, format_place
 from tempcons.studio.app.preview import Weighted
 from tempcons.studio.app.tiles import NEED_INVERSION
+from tempcons.studio.app.time_left import INVERSION, equivalent_frames
 from tempcons.studio.app.tracking import Subject
 from tempcons.studio.app.worker import IDLE
 from tempcons.studio.app.workspace import Workspace

@@ -9,7 +9,13 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from tempcons.base.runtime.events import WRITE_VIDEO
-from tempcons.base.runtime.time_left import (
+from tempcons.errors import TempconsError
+from tempcons.studio.app.chosen_face import job_kind, part_arguments
+from tempcons.studio.app.finished import Finished, Results, main_file
+from tempcons.studio.app.handover import save_handover
+from tempcons.studio.app.jobs import NICENESS, POLL_S, WorkerProcess
+from tempcons.studio.app.own_styles import OwnStyle
+from tempcons.studio.app.time_left import (
     PHASES,
     REPORTING,
     Estimate,
@@ -19,12 +25,6 @@ from tempcons.base.runtime.time_left import (
     load_durations,
     run_stages,
 )
-from tempcons.errors import TempconsError
-from tempcons.studio.app.chosen_face import job_kind, part_arguments
-from tempcons.studio.app.finished import Finished, Results, main_file
-from tempcons.studio.app.handover import save_handover
-from tempcons.studio.app.jobs import NICENESS, POLL_S, WorkerProcess
-from tempcons.studio.app.own_styles import OwnStyle
 from tempcons.studio.app.workspace import Workspace
 from tempcons.studio.filters.file import SUFFIX, save_filter
 from tempcons.studio.filters.filter import Filter

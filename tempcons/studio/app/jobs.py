@@ -17,7 +17,7 @@ import psutil
 
 from tempcons import errors
 from tempcons.base.runtime.events import Event
-from tempcons.base.runtime.time_left import Estimate, Progress, Stage, load_durations, save_durations
+from tempcons.studio.app.time_left import Estimate, Progress, Stage, load_durations, save_durations
 from tempcons.studio.app.worker import ERROR_SUFFIX, EVENTS_SUFFIX, NOTES_SUFFIX
 
 STOPPED = 130, -signal.SIGINT, 0xC000013A  # the exit codes of an interrupted process; Windows uses the last

@@ -9,7 +9,6 @@ from typing import Any
 
 import numpy as np
 
-from tempcons.base.runtime.time_left import INVERSION, Estimate, equivalent_frames, load_durations, run_stages
 from tempcons.errors import InputError, TempconsError
 from tempcons.studio.app.chosen_face import MAX_REFINED_FRAMES, ChosenFace
 from tempcons.studio.app.export import Export
@@ -17,6 +16,7 @@ from tempcons.studio.app.library import Choice, parse_person
 from tempcons.studio.app.messages import describe_error
 from tempcons.studio.app.opening import Opened, clamp_part
 from tempcons.studio.app.preview import PreviewRenderer
+from tempcons.studio.app.time_left import INVERSION, Estimate, equivalent_frames, load_durations, run_stages
 from tempcons.studio.app.workspace import Workspace
 from tempcons.video.clip import ROUNDED_S
 

@@ -7,11 +7,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, TypeVar
 
-from tempcons.base.runtime.time_left import Stage
 from tempcons.studio.app.helper_process import HelperProcess
 from tempcons.studio.app.jobs import NICENESS, WorkerProcess
 from tempcons.studio.app.library import Library
 from tempcons.studio.app.options import Options
+from tempcons.studio.app.time_left import Stage
 
 Result = TypeVar("Result")
 

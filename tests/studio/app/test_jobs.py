@@ -10,10 +10,10 @@ import pytest
 
 from tempcons import errors
 from tempcons.base.runtime.events import StageFinished, StageStarted
-from tempcons.base.runtime.time_left import INVERSION, load_durations
 from tempcons.studio.app import jobs
 from tempcons.studio.app.jobs import WorkerProcess
 from tempcons.studio.app.messages import describe_error
+from tempcons.studio.app.time_left import INVERSION, load_durations
 
 
 def start(folder: Path, *task: str) -> WorkerProcess:

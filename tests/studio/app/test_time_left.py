@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from tempcons.base.runtime.events import Event, LoopProgress, StageFinished, StageReused, StageStarted, emit
-from tempcons.base.runtime.time_left import Estimate, Stage, equivalent_frames, log_time_left, run_stages
+from tempcons.studio.app.time_left import Estimate, Stage, equivalent_frames, log_time_left, run_stages
 
 STAGES = [Stage(name, name, 600) for name in "abc"]
 COSTS_S = {"clip": 2, "faces": 7, "geometry": 1, "align": 1, "rough_codes": 28, "codes": 27, "invert": 34}

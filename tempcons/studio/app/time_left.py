@@ -1,12 +1,9 @@
 """Estimate the time that a job still needs, from its progress events and the durations of earlier jobs."""
 
 import json
-import logging
 import math
-import time
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 from tempcons.base.runtime.events import (
@@ -16,16 +13,11 @@ from tempcons.base.runtime.events import (
     StageFinished,
     StageReused,
     StageStarted,
-    subscribe,
 )
 from tempcons.base.runtime.new_files import write_json
 
-log = logging.getLogger(__name__)
-
 DEMO_FRAMES, DEMO_PIXELS = 72, 640 * 360
 PIXEL_EXPONENT = 0.25  # the time per frame grows with this power of its pixel count
-REFERENCE_COST = 0.35  # a stage has this fraction of its usual cost if it works only on reference frames
-LOG_EVERY_S = 30.0
 PRIOR_S = 20.0  # seconds of work after which the measured speed weighs as much as the expected one
 OVERRUN = 0.3  # a late stage is expected to need this fraction of the time since its last event
 LOOP_FRACTION = 0.9  # a stage spends this fraction of its time in its loops, and the rest on saving its result
@@ -71,14 +63,6 @@ def run_stages(layers: Sequence[int], is_photo: bool = False) -> tuple[Stage, ..
     stages = READING + (ALIGNING + FITTING) * len(layers) + EDITING * count
     stages += (() if is_photo else PHASES * count) + COMPOSITING * count
     return stages if is_photo else stages + WRITING + REPORTING
-
-
-def on_references(stages: Sequence[Stage]) -> tuple[Stage, ...]:
-    """Return the stages of a run that only reads and writes all frames."""
-    return tuple(
-        stage if stage in READING + WRITING else replace(stage, cost_s=REFERENCE_COST * stage.cost_s, per_frame=False)
-        for stage in stages
-    )
 
 
 def equivalent_frames(frames: int, size: tuple[int, int]) -> int:
@@ -193,37 +177,3 @@ def save_durations(file: Path, measured_s: Mapping[str, float]) -> None:
     if measured_s:
         file.parent.mkdir(parents=True, exist_ok=True)
         write_json(file, {**load_durations(file), **measured_s})
-
-
-@contextmanager
-def log_time_left(stages: Sequence[Stage], frames: int, file: Path, is_typical: bool) -> Iterator[None]:
-    """Log the time that the whole run needs, at its start and then every ``LOG_EVERY_S``.
-
-    Args:
-        stages, frames: see :class:`Estimate`.
-        file: holds the durations of the last run of this kind; a successful run updates it.
-        is_typical: whether the stages' default costs apply. If not, nothing is logged until a run has been timed.
-    """
-    known_s = load_durations(file)
-    estimate = Estimate(stages, frames, known_s)
-    is_reliable = is_typical or bool(known_s)
-    logged_s = time.time()
-
-    def on_event(event: Event) -> None:
-        nonlocal logged_s
-        estimate.observe(event)
-        left_s = estimate.update(event.time_s).left_s
-        if is_reliable and left_s and event.time_s - logged_s > LOG_EVERY_S:
-            logged_s = event.time_s
-            log.getChild("updates").info("the whole run: %s left", format_duration(left_s))
-
-    if is_reliable:
-        log.info("this run takes %s, or less with stages from the cache", format_duration(estimate.left_s))
-    with subscribe(on_event):
-        yield
-    save_durations(file, estimate.measured_s)
-
-
-def format_duration(seconds: float) -> str:
-    """Format a duration no more precisely than an estimate deserves."""
-    return f"about {round(seconds / 60)} minutes" if seconds >= 90 else f"about {10 * math.ceil(seconds / 10)} seconds"
