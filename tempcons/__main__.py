@@ -7,8 +7,7 @@ import sys
 from importlib import import_module
 
 from tempcons import commands
-from tempcons.base.runtime.exit_codes import exit_on_error
-from tempcons.base.runtime.pipes import tolerate_closed_pipes
+from tempcons.base.runtime.exit_codes import exit_on_error, tolerate_closed_pipes
 
 
 def main() -> None:

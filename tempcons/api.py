@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
 
 from tempcons.base.runtime.new_files import new_folder
 from tempcons.base.runtime.process_state import preserve_environment, preserve_training_state
-from tempcons.base.runtime.reuse import collect_reused, print_reused
 from tempcons.base.runtime.run_files import PHOTO, SETTINGS, VIDEO
+from tempcons.base.runtime.stage_log import collect_reused, print_reused
 from tempcons.errors import ConfigError
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow

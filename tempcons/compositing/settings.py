@@ -1,9 +1,10 @@
 """Compositing settings. They are validated before torch is imported."""
 
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Literal, Protocol
+from typing import TYPE_CHECKING, Annotated, Literal, Protocol
 
-from tempcons.errors import ConfigError, check_number
+from tempcons.base.settings.typed import NonNegative, Positive, PositiveCount, Range
+from tempcons.errors import ConfigError
 
 if TYPE_CHECKING:
     from tempcons.compositing.clip_layers import SceneLayers
@@ -17,38 +18,31 @@ SurfaceRegion = Literal["face", "beard", "goatee", "moustache", "lips", "eyes"]
 class SurfaceConfig:
     """How much of the generator's edit a surface layer keeps."""
 
-    displacement: float = 1.0  # factor for the change of shape; 0 keeps the person's own shape
-    contrast: float = 1.0  # factor for added structure, such as wrinkles
+    displacement: NonNegative = 1.0  # factor for the change of shape; 0 keeps the person's own shape
+    contrast: NonNegative = 1.0  # factor for added structure, such as wrinkles
     keep_tone: bool = False  # leave out the edit's change of the overall skin colour
     relief_only: bool = False  # keep only wrinkles and folds, without any change of colour or of broad shading
     region: SurfaceRegion = "face"  # the only part of the face that changes; "eyes" includes lids and brows
-
-    def __post_init__(self) -> None:
-        check_number("edit.surface.displacement", self.displacement, 0)
-        check_number("edit.surface.contrast", self.contrast, 0)
 
 
 @dataclass(frozen=True)
 class TuningConfig:
     """Settings of stitch tuning. Steps, learning rate and weights follow Tzaban et al. 2022."""
 
-    steps: int  # maximum number of optimiser steps on the first frames of a scene
-    steps_after: int  # maximum number of steps on later frames, which start from the previous frames' generator
-    batch: int  # frames tuned together by one generator
-    lr: float  # learning rate (Adam)
-    lambda_border: float  # weight of the squared error to the source over the border
-    lambda_content: float  # weight of the squared error to the edit over the rest of the face
-    reach: float  # how far the border extends beyond the face, as a fraction of the crop's side
-    edge: float  # width of the border where the face touches the crop's edge, as a fraction of the crop's side
-    stop_levels: float  # stop early when the border's RMS error is this small (intensity, 0 to 255)
+    steps: PositiveCount  # maximum number of optimiser steps on the first frames of a scene
+    steps_after: (
+        PositiveCount  # maximum number of steps on later frames, which start from the previous frames' generator
+    )
+    batch: PositiveCount  # frames tuned together by one generator
+    lr: Positive  # learning rate (Adam)
+    lambda_border: NonNegative  # weight of the squared error to the source over the border
+    lambda_content: NonNegative  # weight of the squared error to the edit over the rest of the face
+    reach: NonNegative  # how far the border extends beyond the face, as a fraction of the crop's side
+    edge: NonNegative  # width of the border where the face touches the crop's edge, as a fraction of the crop's side
+    stop_levels: NonNegative  # stop early when the border's RMS error is this small (intensity, 0 to 255)
     warm_start: bool  # start from the previous frames' generator; false always starts from the untuned one
 
     def __post_init__(self) -> None:
-        for name in ("steps", "steps_after", "batch"):
-            check_number(f"stitch.tuning.{name}", getattr(self, name), 1)
-        for name in ("lambda_border", "lambda_content", "reach", "edge", "stop_levels"):
-            check_number(f"stitch.tuning.{name}", getattr(self, name), 0)
-        check_number("stitch.tuning.lr", self.lr, 0, above=True)
         if self.reach + self.edge == 0 or max(self.reach, self.edge) > 0.25:
             finding = f"stitch.tuning has reach {self.reach} and edge {self.edge}"
             raise ConfigError("config", finding, "use fractions up to 0.25, not both 0")
@@ -66,13 +60,11 @@ class StitchConfig:
     # Where the edit applies. "face" is the face up to its outline, or the part that the edit names. The others apply to
     # any edit: the band around the "eyes", the "head" with its hair, or the whole "crop".
     region: Literal["crop", "head", "face", "eyes"]
-    feather: float  # width of the soft border as a fraction of the crop's side
+    feather: Annotated[float, Range(0, 0.5)]  # width of the soft border as a fraction of the crop's side
     # Tune the generator first, until the border matches the source. Only for in-domain edits without ``detail``.
     tuning: TuningConfig | None
 
     def __post_init__(self) -> None:
-        if not 0 <= self.feather <= 0.5:
-            raise ConfigError("config", f"stitch.feather = {self.feather}", "use a fraction from 0 to 0.5")
         if self.detail and self.tuning is not None:
             finding = "stitch.detail and stitch.tuning are both set"
             raise ConfigError("config", finding, "set stitch.detail=false, or leave stitch.tuning unset")

@@ -1,10 +1,20 @@
 """Settings of the two phases. This module can be imported without Lightning."""
 
 from dataclasses import asdict, dataclass, field, replace
-from typing import Any, Literal
+from typing import Annotated, Any, Literal
 
 from tempcons.base.settings.components import TARGET, Component
-from tempcons.base.settings.typed import build_dataclass, convert_value, settings_of
+from tempcons.base.settings.typed import (
+    Count,
+    Fraction,
+    NonNegative,
+    Positive,
+    PositiveCount,
+    Range,
+    build_dataclass,
+    convert_value,
+    settings_of,
+)
 from tempcons.consistency.edited_video import ALL_LEVELS, Level
 from tempcons.errors import ConfigError, check_number
 from tempcons.networks.training.settings import WARM_UP_FRACTION, Schedule
@@ -57,16 +67,18 @@ class LossConfig:
 class PhaseSettings:
     """Optimiser settings of one phase. :func:`~tempcons.consistency.plan.make_plan` adapts them to a run."""
 
-    lr: float  # learning rate of Adam, or of the SGD that trains the mappers "motion" and "frames"
-    epochs: int  # an epoch is one pass over the pairs, unless ``steps`` gives its length
+    lr: Positive  # learning rate of Adam, or of the SGD that trains the mappers "motion" and "frames"
+    epochs: Count  # an epoch is one pass over the pairs, unless ``steps`` gives its length
     schedule: Schedule = "constant"  # after the warm-up: "constant" (the paper), or "cosine", which decays to 0
     # learning rate of Muon for the generator's convolution kernels; None: Adam trains them too
-    kernel_lr: float | None = None
-    steps: int | None = None  # steps per epoch; 0: no training; None: one pass over the pairs
-    patch: float = 1.0  # side of the square that a step renders, as a fraction of the frame's side
-    growth: float = 0.0  # above 32 frames, ``steps`` is multiplied by (frames / 32) ** growth
-    detail_factor: float = 1.0  # ``steps`` is multiplied by this if each frame has all of its own detail
-    warm_up: float = WARM_UP_FRACTION  # fraction of the steps over which the learning rate rises; the paper has none
+    kernel_lr: NonNegative | None = None
+    steps: Count | None = None  # steps per epoch; 0: no training; None: one pass over the pairs
+    patch: Annotated[float, Range(0, 1, above=True)] = (
+        1.0  # side of the square that a step renders, as a fraction of the frame's side
+    )
+    growth: NonNegative = 0.0  # above 32 frames, ``steps`` is multiplied by (frames / 32) ** growth
+    detail_factor: Positive = 1.0  # ``steps`` is multiplied by this if each frame has all of its own detail
+    warm_up: Fraction = WARM_UP_FRACTION  # fraction of the steps over which the learning rate rises; the paper has none
     divide_steps: bool = False  # several devices divide ``steps`` among them; otherwise each takes them all
     repeat_pairs: bool = False  # an epoch repeats the pairs until it has ``steps``; otherwise these are an upper limit
 
@@ -118,12 +130,12 @@ class Recipe:
     # A last warp gives the result the motion of its source (:mod:`.additions.motion`). None adds it unless each frame
     # has all of its own detail, which keeps that motion.
     residual_motion: bool | None = False
-    pairs_per_step: int  # batch size in frame pairs, per device
-    regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number
+    pairs_per_step: PositiveCount  # batch size in frame pairs, per device
+    regularise_every: PositiveCount  # steps between two evaluations of L_r; the term is scaled by this number
     # each step of phase 2 pulls the weights back towards the original ones, by this times lambda_r
     weight_decay: float = 0.0
     max_r_weight: float | None = None  # with a weight decay, a larger lambda_r than this raises only that decay
-    first_layer: int  # the first synthesis convolution that phase 2 tunes; 0 for all
+    first_layer: Count  # the first synthesis convolution that phase 2 tunes; 0 for all
     last_layer: int | None = None  # the last one that it tunes, in both domains; None for all
     frozen_share: float  # fraction of the synthesis layers, counted from the last, that is frozen out-of-domain
     visibility: float  # k of M^vis = exp(-k eps)
@@ -135,7 +147,7 @@ class Recipe:
     # it close to a solved target ("solved") or make it change little ("calm"). "calm" acts like "solved" if no motion
     # step is possible. Both act like "zero" with the mapper "levels", and "solved" also does without a target.
     mapper_init: MapperInit
-    calm_lr_factor: float = 0.1  # of phase 1's learning rate at the calm codes; with more, its steps add flicker
+    calm_lr_factor: Positive = 0.1  # of phase 1's learning rate at the calm codes; with more, its steps add flicker
     # What gives the residuals: the paper's MLP on the codes, an MLP on their principal components, or a table.
     mapper: Literal["levels", "motion", "frames"] = "levels"
     mapper_levels: tuple[Level, ...] | None = ALL_LEVELS  # those that the paper's MLP moves; None takes the edit's
@@ -156,22 +168,7 @@ class Recipe:
                 raise ConfigError("config", f"a loss can't be called {name!r}", "choose another name, such as mine")
         if self.mapper_levels == ():
             raise ConfigError("config", "mapper_levels is empty", f"name some of {', '.join(ALL_LEVELS)}")
-        check_number("calm_lr_factor", self.calm_lr_factor, 0, above=True)
-        check_number("pairs_per_step", self.pairs_per_step, 1)
-        check_number("regularise_every", self.regularise_every, 1)
-        check_number("first_layer", self.first_layer, 0)
         check_number("last_layer", self.last_layer, self.first_layer)
-        for name, phase in (("phase1", self.phase1), ("phase2", self.phase2)):
-            check_number(f"{name}.lr", phase.lr, 0, above=True)
-            check_number(f"{name}.kernel_lr", phase.kernel_lr, 0)
-            check_number(f"{name}.epochs", phase.epochs, 0)
-            check_number(f"{name}.steps", phase.steps, 0)
-            check_number(f"{name}.growth", phase.growth, 0)
-            check_number(f"{name}.detail_factor", phase.detail_factor, 0, above=True)
-            if not 0 <= phase.warm_up <= 1:
-                raise ConfigError("config", f"{name}.warm_up = {phase.warm_up}", "use a fraction from 0 to 1")
-            if not 0 < phase.patch <= 1:
-                raise ConfigError("config", f"{name}.patch = {phase.patch}", "use a fraction above 0, and at most 1")
 
     @property
     def r_weight(self) -> float:

@@ -4,8 +4,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from tempcons.base.settings.typed import NonNegative, Positive, PositiveCount
 from tempcons.editing.editor import Editor
-from tempcons.errors import ConfigError, check_number
+from tempcons.errors import ConfigError
 from tempcons.networks.training.settings import Schedule
 from tempcons.networks.weights import registry
 
@@ -70,19 +71,16 @@ class TextEditor(Editor):
 class TextTrainingConfig:
     """Settings for training a generator or a mapper towards a text prompt."""
 
-    steps: int
-    batch: int  # images per step
-    lr: float
-    lambda_direction: float = 0.0  # directional CLIP loss from ``edit.source`` to ``edit.target`` (StyleGAN-NADA)
-    lambda_global: float = 0.0  # global CLIP loss towards ``edit.target`` (StyleCLIP)
-    lambda_l2: float = 0.0  # mean squared change of the codes; only for a mapper
+    steps: PositiveCount
+    batch: PositiveCount  # images per step
+    lr: Positive
+    lambda_direction: NonNegative = 0.0  # directional CLIP loss from ``edit.source`` to ``edit.target`` (StyleGAN-NADA)
+    lambda_global: NonNegative = 0.0  # global CLIP loss towards ``edit.target`` (StyleCLIP)
+    lambda_l2: NonNegative = 0.0  # mean squared change of the codes; only for a mapper
     schedule: Schedule = "constant"  # how the learning rate changes over the steps
     clip: dict[str, float] = field(default_factory=lambda: {STYLE_CLIP: 1.0})  # loss weight by CLIP name or file
 
     def __post_init__(self) -> None:
-        for name, low in {"steps": 1, "batch": 1, "lambda_direction": 0, "lambda_global": 0, "lambda_l2": 0}.items():
-            check_number(f"edit.training.{name}", getattr(self, name), low)
-        check_number("edit.training.lr", self.lr, 0, above=True)
         if not self.clip or not self.lambda_direction + self.lambda_global:
             hint = "set clip, and lambda_direction or lambda_global"
             raise ConfigError("config", "edit.training has no loss", hint)

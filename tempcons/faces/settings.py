@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Literal
 
-from tempcons.errors import check_number
+from tempcons.base.settings.typed import Count, NonNegative
 
 LOOKAHEAD = 48  # later frames that each mesh is smoothed with; enough to bridge a turn into profile
 
@@ -17,10 +17,10 @@ class AlignConfig:
     turn: Literal["auto", 0, 90, 180, 270]
     # frames without the face raise an "error", are filled in by "interpolate", or stay unedited with "keep_original"
     on_missing: Literal["error", "interpolate", "keep_original"]
-    smoothing_s: float  # standard deviation of the temporal smoothing in seconds; 0.067 is two frames at 30 fps
+    smoothing_s: NonNegative  # standard deviation of the temporal smoothing in seconds; 0.067 is two frames at 30 fps
     # The crop follows the head's mesh in the short term, and the landmarks over this many seconds. With 0, it follows
     # only the landmarks.
-    steady_s: float
+    steady_s: NonNegative
     scene_cuts: bool  # detect cuts, and track and smooth each scene separately
     # a .npy file of (T, 68, 2) or (T, 5, 2) landmarks that replaces the detector, with one row for each frame of the
     # clip or of the source and NaN where there is no face. The depth in (T, 68, 3) from face-alignment or (T, 3, 68)
@@ -31,9 +31,4 @@ class AlignConfig:
     # left, top, right, bottom of a box around the person's face where it first appears. Frames that show only other
     # people stay unedited.
     face_box: list[float] | None
-    lookahead: int = LOOKAHEAD  # later frames that each mesh is smoothed with; filters and the page use 10
-
-    def __post_init__(self) -> None:
-        check_number("align.smoothing_s", self.smoothing_s, 0)
-        check_number("align.lookahead", self.lookahead, 0)
-        check_number("align.steady_s", self.steady_s, 0)
+    lookahead: Count = LOOKAHEAD  # later frames that each mesh is smoothed with; filters and the page use 10

@@ -2,7 +2,7 @@
 
 import dataclasses
 from dataclasses import dataclass
-from typing import Any
+from typing import Annotated, Any
 
 from omegaconf import DictConfig, OmegaConf
 
@@ -14,7 +14,7 @@ from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.per_person import settings_per_person
 from tempcons.base.settings.recipes import choose_domain, plain_values, resolve_recipes
 from tempcons.base.settings.resolve import resolve_settings
-from tempcons.base.settings.typed import build_dataclass, settings_of
+from tempcons.base.settings.typed import Count, Fraction, Range, build_dataclass, settings_of
 from tempcons.compositing.settings import ON_MESH, LayerKind, StitchConfig
 from tempcons.consistency.plan import PhaseInput, Plan, make_plan
 from tempcons.consistency.settings import PHASE_NAMES, RECIPE, Recipe, build_recipe
@@ -24,7 +24,7 @@ from tempcons.editing.editors import AdaptedGenerator
 from tempcons.editing.inversion.interface import Inversion
 from tempcons.editing.inversion.methods import PTI, PivotedInversion, adds_detail
 from tempcons.editing.parse import parse_edit
-from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.errors import ConfigError, near_names
 from tempcons.faces.lids import WEIGHTS as EYE_LANDMARKS
 from tempcons.faces.masks.person import PERSON_WEIGHTS
 from tempcons.faces.mesh import WEIGHTS as FACE_MESH
@@ -44,17 +44,12 @@ DERIVED = ("composed", "others", "mesh_recipe", "may_run_own_code", "origin")
 class MetricsConfig:
     """Settings of the evaluation."""
 
-    every_epochs: int  # epochs between measurements during training; 0 disables them
+    every_epochs: Count  # epochs between measurements during training; 0 disables them
     controls: bool  # also measure trivial methods that lower the warping error
-    slice_row: float  # row of the x-t slices, as a fraction of the height
+    slice_row: Fraction  # row of the x-t slices, as a fraction of the height
     identity: bool = False  # measure whether the face stays the same person (run/metrics/identity.py)
     gradients: bool = False  # measure each loss term's part of the gradient
     same_motion_step: bool = False  # the baselines and the compared recipe get the motion step if the result has it
-
-    def __post_init__(self) -> None:
-        check_number("metrics.every_epochs", self.every_epochs, 0)
-        if not 0 <= self.slice_row <= 1:
-            raise ConfigError("config", f"metrics.slice_row = {self.slice_row}", "use a fraction from 0 to 1")
 
 
 @dataclass(frozen=True)
@@ -79,7 +74,7 @@ class Config(MethodSettings):
 
     every_frame: bool  # False: a composited video is made from reference frames only
     # The number of reference frames in a scene for a layer on the mesh, at most 10. None inverts all frames.
-    excerpt_frames: int | None
+    excerpt_frames: Annotated[int, Range(2)] | None
     draft: bool  # a quick preview: the direct edit of codes whose optimisation has stopped early
     clip: ClipConfig
     align: AlignConfig
@@ -103,7 +98,6 @@ class Config(MethodSettings):
         super().__post_init__()
         if self.align.face == "all" and self.phase != "full":
             raise ConfigError("config", f"align.face=all with phase={self.phase}", "compositing needs phase=full")
-        check_number("excerpt_frames", self.excerpt_frames, 2)
         if isinstance(self.inversion, PTI) and any(isinstance(p.editor, AdaptedGenerator) for p in self.edit.parts):
             finding = f"edit={self.edit.name} brings its own generator, inversion=pti tunes another"
             raise ConfigError(

@@ -5,12 +5,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from tempcons.base.runtime.latest import point_latest
-from tempcons.base.runtime.reuse import collect_reused, print_reused
-from tempcons.base.runtime.stage_log import logged_stage
+from tempcons.base.runtime.stage_log import collect_reused, logged_stage, print_reused
 from tempcons.run.config import Config
 from tempcons.run.person import Person, track_person
+from tempcons.run.preflight import without_downloads
 from tempcons.run.stages.delivery import deliver, print_summary, save_manifest, save_report
-from tempcons.run.stages.dry_run import without_downloads
 from tempcons.run.stages.each_person import composite_people, configs_per_person, edit_directly, warn_of_unused_settings
 from tempcons.run.stages.editors import adapt_editors, prepare_editors
 from tempcons.run.stages.evaluation import evaluate

@@ -1,9 +1,14 @@
-"""One-line error messages and exit codes for the command line."""
+"""How a command ends: with a one-line error and an exit code, but never because nobody reads its output."""
 
+import errno
+import io
+import os
+import stat
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from errno import EACCES, EDQUOT, EEXIST, ELOOP, ENAMETOOLONG, ENOSPC, ENOTDIR, EPERM, EROFS
+from typing import Any
 
 from tempcons.errors import InputError, NotCachedError, TempconsError
 
@@ -46,3 +51,24 @@ def exit_on_error() -> Iterator[None]:
     except KeyboardInterrupt:
         print("stopped; the same command resumes from here", file=sys.stderr)
         sys.exit(INTERRUPT_EXIT_CODE)
+
+
+class _Pipe(io.FileIO):
+    """The writing end of a pipe. It discards what can no longer be read."""
+
+    def write(self, data: Any) -> int:
+        try:
+            return super().write(data)
+        except OSError as error:
+            if error.errno not in (errno.EPIPE, errno.EINVAL):  # the latter on Windows
+                raise
+            return len(data)
+
+
+def tolerate_closed_pipes() -> None:
+    """Replace the process's stdout and stderr, where they are pipes, by streams that raise no BrokenPipeError."""
+    for name, stream in (("stdout", sys.__stdout__), ("stderr", sys.__stderr__)):
+        if stream is not None and stream is getattr(sys, name) and stat.S_ISFIFO(os.fstat(stream.fileno()).st_mode):
+            stream.flush()
+            pipe = io.BufferedWriter(_Pipe(stream.fileno(), "w", closefd=False))
+            setattr(sys, name, io.TextIOWrapper(pipe, stream.encoding, stream.errors, line_buffering=True))

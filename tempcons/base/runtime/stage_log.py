@@ -1,6 +1,7 @@
 """The log of a run on the terminal: one line for each stage that the manual names. ``train.log`` has the details."""
 
 import logging
+import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -58,3 +59,23 @@ class TerminalHandler(logging.StreamHandler):
     def format(self, record: logging.LogRecord) -> str:
         self._printed_s = time.monotonic()
         return ("" if record.levelno == logging.INFO else f"{record.levelname.lower()}: ") + super().format(record)
+
+
+@contextmanager
+def collect_reused() -> Iterator[list[str]]:
+    """Yield a list that gets the name of each stage that this thread takes from the cache."""
+    stages: list[str] = []
+    thread = threading.get_ident()
+
+    def collect(event: Event) -> None:
+        if isinstance(event, StageReused) and threading.get_ident() == thread and event.stage not in stages:
+            stages.append(event.stage)
+
+    with subscribe(collect):
+        yield stages
+
+
+def print_reused(stages: list[str]) -> None:
+    """Name these stages in one line, unless the log is on, as it is on the command line."""
+    if stages and not logging.getLogger("tempcons").isEnabledFor(logging.INFO):
+        print(f"from the cache: {', '.join(stages)}")

@@ -1,12 +1,28 @@
-"""Build dataclasses from the plain values of a YAML file, with one clear error for a wrong name or type."""
+"""Build dataclasses from the plain values of a YAML file, with one clear error for a wrong name, type or range."""
 
 import dataclasses
+import math
 from functools import partial
 from pathlib import Path
 from types import NoneType, UnionType
-from typing import Any, Literal, Union, get_args, get_origin, get_type_hints
+from typing import Annotated, Any, Literal, NamedTuple, Union, get_args, get_origin, get_type_hints
 
 from tempcons.errors import ConfigError, check_number, near_names
+
+
+class Range(NamedTuple):
+    """The numbers that a setting may have, as in ``Annotated[int, Range(2)]``."""
+
+    low: float
+    high: float = math.inf
+    above: bool = False  # ``low`` itself is excluded
+
+
+Count = Annotated[int, Range(0)]
+PositiveCount = Annotated[int, Range(1)]
+NonNegative = Annotated[float, Range(0)]
+Positive = Annotated[float, Range(0, above=True)]
+Fraction = Annotated[float, Range(0, 1)]
 
 
 def settings_of(kind: Any) -> dict[str, dataclasses.Field]:
@@ -28,7 +44,7 @@ def typed_arguments(kind: type, values: dict[str, Any], where: str) -> dict[str,
     if not isinstance(values, dict):
         raise ConfigError("config", f"{where} = {values!r}", "give a mapping of settings")
     prefix = where and f"{where}."
-    hints = get_type_hints(kind)
+    hints = get_type_hints(kind, include_extras=True)
     settings = settings_of(kind)
     for name in values:
         if name not in settings:
@@ -45,6 +61,13 @@ def convert_value(hint: Any, value: Any, where: str) -> Any:
         return value
     origin = get_origin(hint)
     arguments = get_args(hint)
+    if origin is Annotated:
+        kind, limits = arguments
+        number = convert_value(kind, value, where)
+        check_number(where, number, limits.low, limits.above)
+        if number > limits.high:
+            raise ConfigError("config", f"{where} = {value}", f"use {limits.high} at most")
+        return number
     if dataclasses.is_dataclass(hint):
         build = getattr(hint, "from_setting", partial(build_dataclass, hint))  # type: ignore[arg-type]
         return value if isinstance(value, hint) else build(value, where)  # type: ignore[arg-type]

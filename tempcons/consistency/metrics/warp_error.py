@@ -8,13 +8,13 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
+import numpy as np
 import torch
 from torch import Tensor, distributed
 from torchmetrics import Metric
 
 from tempcons.base.frames import reduced_size
 from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, ValueRange, normalised, range_of
-from tempcons.consistency.metrics.video_layout import Video, as_clips
 from tempcons.networks.flow import DISFlow, FarnebackFlow, FlowNetwork, move_networks
 from tempcons.networks.weights.flow import pretrained_raft
 from tempcons.networks.weights.registry import is_path
@@ -29,6 +29,8 @@ FLOWS: dict[str, Callable[[], FlowNetwork]] = {
 MIN_SIDE = 12  # px; DIS refuses smaller images
 
 Frame = list[Tensor]  # a video's frame (1, 3, H, W) in [-1, 1], followed by that of its source if there is one
+CHANNELS = (1, 3)
+Video = Tensor | np.ndarray
 
 
 def named_flow(name: str) -> FlowNetwork:
@@ -208,3 +210,32 @@ def _in_float32() -> Iterator[None]:
             yield
     finally:
         torch.set_default_dtype(before)
+
+
+def as_clips(video: Video, name: str) -> Tensor:
+    """Return one video or a batch of videos as (B, T, 3, H, W), with the same dtype.
+
+    The channels may come before or after the height and width, and there may be one or three. One grey video may also
+    be (T, H, W).
+
+    Raises:
+        ValueError: it is no array, or its shape doesn't say where the channels are.
+    """
+    if isinstance(video, np.ndarray):
+        video = torch.from_numpy(np.require(video, requirements=["C", "W"]))  # PyTorch refuses video[..., ::-1]
+    if not isinstance(video, Tensor):
+        raise ValueError(f"{name} must be a tensor or an ndarray, got {type(video).__name__}; stack its frames")
+    shape = tuple(video.shape)
+    if video.ndim == 3:
+        if 3 in (shape[0], shape[-1]):
+            remedy = f"pass {name}[None] for one frame, or {name}[:, None] for grey frames"
+            raise ValueError(f"{name} has the shape {shape}, which may be one picture or a grey video; {remedy}")
+        video = video[:, None]
+    if video.ndim not in (4, 5) or not {video.shape[-3], video.shape[-1]} & set(CHANNELS):
+        remedy = "give it as (T, C, H, W) or (B, T, C, H, W), with 1 or 3 channels"
+        if video.ndim in (4, 5) and shape[-4] in CHANNELS:
+            remedy += f"; if its channels come before its frames, pass {name}.transpose(-4, -3)"
+        raise ValueError(f"{name} has the shape {shape}; {remedy}")
+    if video.shape[-3] not in CHANNELS:
+        video = video.movedim(-1, -3)
+    return (video if video.ndim == 5 else video[None]).expand(-1, -1, 3, -1, -1)

@@ -1,22 +1,26 @@
 """Checks and converts what a user gives the phases, before any work is spent on it."""
 
+import logging
 from collections.abc import Sequence
 from functools import partial
 from itertools import product
 from pathlib import Path
 from types import MethodType
 
+import numpy as np
 import torch
 from pytorch_lightning.loggers import Logger
 from torch import Tensor, nn
 
-from tempcons.base.frames import Frames, to_frames
+from tempcons.base.frames import Frames, evenly_spaced, to_frames
 from tempcons.base.settings.components import Component
 from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
+from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.monitoring.validation import MONITORED
 from tempcons.consistency.settings import PHASE_NAMES, Recipe
 from tempcons.errors import ConfigError, InputError
 from tempcons.networks.flow import FlowNetwork
+from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.image_generator import ImageGenerator, Sampler
 from tempcons.networks.module_checks import MAX_OVERSHOOT, check_picklable
 from tempcons.networks.module_copy import copy_of
@@ -26,8 +30,15 @@ from tempcons.networks.training.fit import build_trainer, preserve_determinism
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.weights.settings import FamilyConfig
 
+log = logging.getLogger(__name__)
+
 # A callback can monitor the validation, and the keys with these prefixes. Lightning itself logs the last three.
 MONITORABLE = ("train/loss", "loss", "lr-", "step", "epoch")
+SAMPLED_FRAMES, SAMPLED_CODES = 8, 256
+# The distance from the mean code, in standard deviations of W. Our inversions have about 0.7, and normal noise has 2.4.
+MAX_DEVIATIONS = 1.8
+MIDDLE_GREY = 127  # the intensity of the value 0
+MIN_CONTRAST = 0.35  # relative to the source; Stable Diffusion's scaling factor is 0.18
 
 
 def check_components(
@@ -109,3 +120,29 @@ def checked_source(source: Tensor, count: int, generator: ImageGenerator) -> Fra
         raise InputError("source", "the source frames don't match the generator's", f"give {shape} in [-1, 1]")
     source = source.detach().float().cpu()
     return Frames(to_frames(generator.to_square(source) if is_adapted else source))  # type: ignore[operator]
+
+
+def warn_of_mistakes(video: EditedVideo) -> None:
+    """Log a warning if the codes seem to be of another space, or the images on another scale."""
+    if isinstance(video.generator, FaceGenerator):
+        rows = video.codes[:, : video.generator.n_latent - video.generator.spare_row]
+        samples = video.generator.sample_codes(SAMPLED_CODES, torch.Generator().manual_seed(0))[:, 0]
+        deviations = ((rows - samples.mean(0)).square().mean() / samples.var(0).mean()).sqrt().item()
+        if deviations > MAX_DEVIATIONS:
+            finding = f"the codes are far from the generator's own, by {deviations:.1f} standard deviations"
+            log.warning("%s; give codes of its W+ space, and pass z through the mapping network first", finding)
+    for name, frames in ("the generator's images", video.frames), ("the source's frames", video.aligned):
+        if frames is not None and _sampled(frames).min() >= MIDDLE_GREY:
+            log.warning("%s have no negative value; if they are in [0, 1], convert them with 2 * images - 1", name)
+    if video.aligned is not None and _contrast(video.frames) < MIN_CONTRAST * _contrast(video.aligned):
+        remedy = "if the codes are a diffusion model's latents, divide them by vae.config.scaling_factor"
+        log.warning("the generator's images have far less contrast than the source; %s", remedy)
+
+
+def _sampled(frames: Frames) -> np.ndarray:
+    return frames.take(evenly_spaced(len(frames), SAMPLED_FRAMES))
+
+
+def _contrast(frames: Frames) -> float:
+    """Return the mean standard deviation of a colour channel within a frame."""
+    return float(_sampled(frames).std((1, 2)).mean())

@@ -17,7 +17,7 @@ from tempcons.base.settings.nested import flattened
 from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.recipes import choose_domain
 from tempcons.base.settings.resolve import bundled_names, resolve_settings
-from tempcons.base.settings.typed import build_dataclass, convert_value
+from tempcons.base.settings.typed import Count, build_dataclass, convert_value
 from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import USUAL_FPS, EditedVideo, anchor_windows
 from tempcons.consistency.outcome import Outcome, measure_outcome
@@ -28,11 +28,11 @@ from tempcons.consistency.setup.checks import (
     check_trainable,
     checked_codes,
     checked_source,
+    warn_of_mistakes,
 )
 from tempcons.consistency.setup.method_settings import MethodSettings, build_method_settings
-from tempcons.consistency.setup.plausibility import warn_of_mistakes
 from tempcons.consistency.setup.unused_settings import values_read, warn_of_unused_recipe
-from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.errors import ConfigError, near_names
 from tempcons.networks.device import pick_device
 from tempcons.networks.family import load_family
 from tempcons.networks.image_generator import ImageGenerator, Sampler
@@ -117,8 +117,7 @@ def build_method(
     settings = build_method_settings(raw | {"domain": domain}, composed)
     trainer = settings.trainer
     anchor = settings.anchor
-    every_epochs = convert_value(int, composed["metrics"]["every_epochs"], "metrics.every_epochs")
-    check_number("metrics.every_epochs", every_epochs, 0)
+    every_epochs = convert_value(Count, composed["metrics"]["every_epochs"], "metrics.every_epochs")
     if source is None:
         _check_without_source(settings)
     logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)

@@ -1,14 +1,14 @@
 """The typed settings of the method. A run, a run on your own codes and ``make_consistent`` all build them here."""
 
 from dataclasses import dataclass
-from typing import Any
+from typing import Annotated, Any
 
 from tempcons.base.settings.components import Component
 from tempcons.base.settings.recipes import resolve_recipes
-from tempcons.base.settings.typed import build_dataclass
+from tempcons.base.settings.typed import Range, build_dataclass
 from tempcons.consistency.edited_video import Domain
 from tempcons.consistency.settings import PHASES, RECIPE, Recipe, build_recipe
-from tempcons.errors import WATCH_RECONSTRUCTION, ConfigError, check_number, near_names
+from tempcons.errors import WATCH_RECONSTRUCTION, ConfigError, near_names
 from tempcons.networks.training.logger_settings import parse_loggers
 from tempcons.networks.training.settings import TrainerConfig
 
@@ -18,9 +18,9 @@ class MethodSettings:
     """What the phases read. The nested settings are documented in their own classes."""
 
     phase: str  # "direct", "latent" (phase 1), "generator" (phase 2 alone), "both" or "full" (both, and compositing)
-    seed: int
+    seed: Annotated[int, Range(0, 2**32 - 1)]
     anchor: int | None  # frame id of the anchor; None: the recipe's choice in each scene
-    anchor_window: int | None  # frames that share an anchor; None: all of a scene
+    anchor_window: Annotated[int, Range(2)] | None  # frames that share an anchor; None: all of a scene
     domain: Domain  # the domain in which the phases treat the edit
     recipe: Recipe  # loss weights, resolved for this edit
     trainer: TrainerConfig
@@ -32,9 +32,6 @@ class MethodSettings:
             wants_inversion = self.phase.startswith(("inver", "recon", "none"))
             remedy = WATCH_RECONSTRUCTION if wants_inversion else near_names(self.phase, PHASES)
             raise ConfigError("config", f"phase = {self.phase!r}", remedy)
-        if not 0 <= self.seed < 2**32:
-            raise ConfigError("config", f"seed = {self.seed}", f"use a number from 0 to {2**32 - 1}")
-        check_number("anchor_window", self.anchor_window, 2)
 
 
 def build_method_settings(raw: dict[str, Any], composed: dict[str, Any]) -> MethodSettings:

@@ -8,10 +8,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from tempcons.base.settings.typed import Count
 from tempcons.consistency.edited_video import ALL_LEVELS
 from tempcons.editing.editor import Edit, Editor
 from tempcons.editing.editor_settings import FileEditor, TrainedEditor
-from tempcons.errors import check_number
 
 if TYPE_CHECKING:
     from torch import Tensor
@@ -71,12 +71,8 @@ class Direction(FileEditor, CodeEditor):
 class GANSpace(FileEditor, CodeEditor):
     """A principal direction of W, in standard deviations."""
 
-    component: int = 0
+    component: Count = 0
     rows: list[int] | None = None  # the rows of W+ that the edit moves; None for all
-
-    def __post_init__(self) -> None:
-        super().__post_init__()
-        check_number("edit.component", self.component, 0)
 
     def change(self, family: Family, is_reversed: bool) -> Change:
         from tempcons.editing.directions import ganspace_direction, to_w_plus
@@ -90,11 +86,8 @@ class GANSpace(FileEditor, CodeEditor):
 class SeFa(CodeEditor):
     """A direction that changes the styles most, computed from the generator's weights."""
 
-    component: int = 0
+    component: Count = 0
     rows: list[int] | None = None  # the rows of W+ that are analysed and moved; None for all
-
-    def __post_init__(self) -> None:
-        check_number("edit.component", self.component, 0)
 
     def change(self, family: Family, is_reversed: bool) -> Change:
         from tempcons.editing.directions import sefa_direction, to_w_plus

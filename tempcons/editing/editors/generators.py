@@ -6,9 +6,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from tempcons.base.settings.typed import Count, NonNegative
 from tempcons.editing.editor import Edit, Editor
 from tempcons.editing.editor_settings import STYLE_CLIP, FileEditor, TextEditor, TrainedEditor
-from tempcons.errors import ConfigError, WeightsError, check_number
+from tempcons.errors import ConfigError, WeightsError
 from tempcons.networks.weights import registry
 
 if TYPE_CHECKING:
@@ -33,12 +34,11 @@ class StyleSpaceDirection(FileEditor):
 class GlobalDirection(FileEditor, TextEditor):
     """StyleCLIP's global direction between two prompts. The weights hold the relevance of each style channel."""
 
-    threshold: float = 0.1  # style channels that are less relevant to the prompt are left unchanged
+    threshold: NonNegative = 0.1  # style channels that are less relevant to the prompt are left unchanged
 
     def __post_init__(self) -> None:
         FileEditor.__post_init__(self)
         TextEditor.__post_init__(self)
-        check_number("edit.threshold", self.threshold, 0)
 
     def downloads(self) -> list[str]:
         from tempcons.networks.clip import require_package
@@ -88,13 +88,8 @@ class TextStyle(TrainedEditor):
     """A style that is trained with StyleGAN-NADA's objective."""
 
     domain = "out"
-    first_layer: int = 0  # only the layers from this row of W+ on are trained; earlier rows define the person's shape
-    video_steps: int = 0  # further steps on people who speak and blink; only for the default generator
-
-    def __post_init__(self) -> None:
-        super().__post_init__()
-        check_number("edit: first_layer", self.first_layer, 0)
-        check_number("edit.video_steps", self.video_steps, 0)
+    first_layer: Count = 0  # only the layers from this row of W+ on are trained; earlier rows define the person's shape
+    video_steps: Count = 0  # further steps on people who speak and blink; only for the default generator
 
     def prepare(self, context: Context, folder: Path | None = None) -> TextStyle:
         from tempcons.editing.styles.from_text import train_for_video

@@ -11,7 +11,7 @@ from omegaconf import DictConfig, OmegaConf
 from tempcons.base.cache import component_key
 from tempcons.base.runtime.machine import may_have_gpu
 from tempcons.base.settings.components import Component
-from tempcons.base.settings.typed import build_dataclass, settings_of
+from tempcons.base.settings.typed import Count, PositiveCount, build_dataclass, settings_of
 from tempcons.errors import ConfigError, check_number
 
 if TYPE_CHECKING:
@@ -64,9 +64,9 @@ class TrainerConfig:
     accelerator: Literal["auto", "cpu", "gpu"]  # "auto" takes a GPU if there is one
     devices: int  # number of devices among which one clip's frame pairs are split; -1 for all GPUs
     precision: Literal["32-true", "bf16-mixed", "auto"]
-    num_threads: int | None  # CPU threads, at most one for each core; None leaves PyTorch's choice
+    num_threads: PositiveCount | None  # CPU threads, at most one for each core; None leaves PyTorch's choice
     checkpointing: bool  # gradient checkpointing: recompute the generator's blocks in the backward pass
-    workers: int  # data loader processes; 0 loads in the main process
+    workers: Count  # data loader processes; 0 loads in the main process
     # For the two phases only:
     restore_best: bool = False  # end with the state that the ModelCheckpoint among the callbacks found best
     arguments: dict[str, Any] = field(default_factory=dict)  # any others of Lightning's Trainer
@@ -94,8 +94,6 @@ class TrainerConfig:
 
     def __post_init__(self) -> None:
         check_number("trainer.devices", None if self.devices == ALL_DEVICES else self.devices, 1)
-        check_number("trainer.workers", self.workers, 0)
-        check_number("trainer.num_threads", self.num_threads, 1)
         for name in LIMITS:
             limit = self.arguments.get(name) or 0
             if not isinstance(limit, int | float) or limit < 0 or (limit > 1 and limit % 1):

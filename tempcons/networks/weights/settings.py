@@ -6,8 +6,8 @@ from typing import Any
 
 from tempcons.base.runtime.run_files import RESULT_FILE
 from tempcons.base.settings.components import Component
-from tempcons.base.settings.typed import convert_value
-from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.base.settings.typed import PositiveCount, convert_value
+from tempcons.errors import ConfigError, near_names
 from tempcons.networks.weights.registry import entries
 
 LPIPS = "alexnet"
@@ -30,8 +30,7 @@ class FlowConfig:
     def from_setting(cls, values: Any, where: str) -> "FlowConfig":
         """Split a setting into the size and the network's own settings."""
         component = Component.from_setting(values, where)
-        size = convert_value(int | None, values.get("size"), f"{where}.size")
-        check_number(f"{where}.size", size, 1)
+        size = convert_value(PositiveCount | None, values.get("size"), f"{where}.size")
         return cls(replace(component, values={name: value for name, value in values.items() if name != "size"}), size)
 
     @property

@@ -12,7 +12,7 @@ from tempcons.networks.training.fit import fit
 from tempcons.networks.training.module import PartialCheckpointModule
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.video_prior import VideoPriorNet
-from tempcons.run.baselines.dvp_settings import PriorSettings
+from tempcons.run.baselines.interface import PriorSettings
 
 BATCH = 4
 

@@ -1,9 +1,12 @@
-"""The interface of a baseline. This module can be imported without PyTorch."""
+"""The interface of a baseline, and the settings of Deep Video Prior. This module can be imported without Lightning."""
 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
+
+from tempcons.base.settings.typed import NonNegative, Positive, PositiveCount
 
 if TYPE_CHECKING:
     from tempcons.base.frames import Frames
@@ -37,3 +40,14 @@ class Baseline(ABC):
         Raises:
             KeyboardInterrupt: stopped by the user; training resumes from its last epoch.
         """
+
+
+@dataclass(frozen=True)
+class PriorSettings:
+    """Architecture and training settings of the network."""
+
+    epochs: PositiveCount  # passes over the clip, one step per frame
+    lr: Positive  # learning rate of Adam
+    lambda_perceptual: NonNegative  # weight of LPIPS, which is added to the mean absolute difference
+    coarse_to_fine: bool  # train at half resolution for the first four fifths of the epochs
+    width: PositiveCount  # channels of the network's first level

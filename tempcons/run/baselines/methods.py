@@ -11,7 +11,7 @@ import torch
 from tempcons.base.frames import Frames
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import TARGET, Component, is_component
-from tempcons.base.settings.typed import build_dataclass
+from tempcons.base.settings.typed import Positive, build_dataclass
 from tempcons.consistency.settings import Recipe
 from tempcons.consistency.stage_names import COMPARISONS, CONTROLS, STAGES
 from tempcons.editing.config import EditConfig
@@ -19,12 +19,11 @@ from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.kept_detail import detail_weight
 from tempcons.editing.load import load_edit
 from tempcons.editing.parse import parse_edit
-from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.errors import ConfigError, near_names
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
 from tempcons.networks.render import render_frames
-from tempcons.run.baselines.dvp_settings import PriorSettings
-from tempcons.run.baselines.interface import Baseline
+from tempcons.run.baselines.interface import Baseline, PriorSettings
 from tempcons.video.clip import ClipConfig, read_clip
 
 log = logging.getLogger(__name__)
@@ -56,10 +55,7 @@ class DeepVideoPriorBaseline(PriorSettings, Baseline):
 class ExplicitBaseline(Baseline):
     """Optimises each frame's code separately with the losses of phase 1 (Xu 2022, Fig. 6)."""
 
-    lr: float  # learning rate of Adam, in the units of the codes
-
-    def __post_init__(self) -> None:
-        check_number("baselines.wplus.lr", self.lr, 0, above=True)
+    lr: Positive  # learning rate of Adam, in the units of the codes
 
     def frames(self, edited: EditedCrops, latents: Latents, recipe: Recipe, context: Context) -> Frames:
         from tempcons.consistency.driver import Phases

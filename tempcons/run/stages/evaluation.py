@@ -30,8 +30,7 @@ from tempcons.run.report.outcome import report_of
 from tempcons.run.report.report import Run, provenance
 from tempcons.run.stages.each_person import PersonResult, composited_clip
 from tempcons.run.stages.job import Job
-from tempcons.run.stages.measured_frames import measured_indices
-from tempcons.run.stages.phases import phases_of
+from tempcons.run.stages.phases import measured_indices, phases_of
 from tempcons.video.clip_frames import Clip
 
 log = logging.getLogger(__name__)

@@ -19,8 +19,7 @@ from tempcons.networks.training.gpu import describe_device
 from tempcons.networks.training.run_log import RunLog
 from tempcons.run.config import Config
 from tempcons.run.metrics.identity import FaceNetwork, load_face_network
-from tempcons.run.preflight import check_invertible, prepare_run
-from tempcons.run.stages.style_size import family_for_styles
+from tempcons.run.preflight import check_invertible, family_for_styles, prepare_run
 from tempcons.video.clip import read_clip
 from tempcons.video.clip_frames import Clip
 

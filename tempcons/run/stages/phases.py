@@ -1,10 +1,11 @@
-"""The phases on a face, with the anchors that a recipe chooses for them."""
+"""The phases on a face: a layer's direct edit, its anchors, and the frames that its report measures."""
 
 from dataclasses import replace
 from typing import cast
 
 import numpy as np
 
+from tempcons.base.frames import centred_range, evenly_spaced
 from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.compositing.reference_frames import FRONTAL_SINE, frame_quality
 from tempcons.consistency.driver import Phases
@@ -14,12 +15,17 @@ from tempcons.consistency.stage_names import MOVED
 from tempcons.faces import mesh
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
+from tempcons.faces.openings import closed_eyes, lid_gaps
 from tempcons.networks.context import Context
 from tempcons.run.config import Config
 from tempcons.run.person import Person, PhaseResults
 from tempcons.run.planning.plan import PlannedLayer
-from tempcons.run.stages.measured_frames import measured_indices
 from tempcons.run.stages.reference_frames import direct_edit, reference_indices
+
+MAX_REFERENCES = 32  # at most this many reference frames are measured, unless every frame is rendered
+MAX_WHOLE = 128  # frames up to which a composited clip is measured whole
+# A longer clip is measured on RUNS runs of RUN_LENGTH frames, and on up to BLINK_FRAMES frames with closed eyes.
+RUNS, RUN_LENGTH, BLINK_FRAMES = 24, 3, 8
 
 
 def phases_of_layer(config: Config, person: Person, layer: PlannedLayer, context: Context) -> Phases:
@@ -73,3 +79,21 @@ def typical_frame(geometry: Geometry) -> int:
     features = np.column_stack([2 * views, mesh.expression(geometry.points)])
     distances = np.square(features - np.median(features, axis=0)).sum(1)
     return int(np.argmax(frame_quality(geometry) / (1 + distances)))
+
+
+def measured_indices(edited: EditedCrops, geometry: Geometry, config: Config) -> np.ndarray:
+    """Return the ascending indices of the measured frames, which include the anchor; ``geometry`` is of all of them.
+
+    Of reference frames, these are the ones around the anchor. Of a long clip, they are short runs from all over it, and
+    frames of its blinks. A run that ends with the crops, compares methods or sets ``every_frame`` measures all frames.
+    """
+    count = len(edited.frame_ids)
+    if not config.renders_every_frame:
+        return np.array(centred_range(edited.anchor, count, MAX_REFERENCES))
+    needs_all = config.phase != "full" or config.every_frame or config.is_compared or config.metrics.identity
+    if count <= MAX_WHOLE or needs_all:
+        return np.arange(count)
+    runs = np.add.outer(evenly_spaced(count - RUN_LENGTH + 1, RUNS), range(RUN_LENGTH))
+    closed = np.flatnonzero(closed_eyes(lid_gaps(geometry.points)))
+    blinks = closed[evenly_spaced(len(closed), min(len(closed), BLINK_FRAMES))]
+    return np.unique([*runs.flat, edited.anchor, *blinks])

@@ -9,9 +9,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from tempcons.base.settings.typed import Count, PositiveCount
 from tempcons.editing.editor import Editor
 from tempcons.editing.editors import Style
-from tempcons.errors import ConfigError, check_number
+from tempcons.errors import ConfigError
 from tempcons.faces.detection import WEIGHTS as FACE_DETECTOR
 
 if TYPE_CHECKING:
@@ -30,13 +31,11 @@ class ExampleStyle(Style):
     """A style that is learned from portraits. The run's folder gets its file, which ``file`` takes on other clips."""
 
     examples: str | None = None  # the folder of the portraits
-    steps: int = 400
-    clip_steps: int | None = None  # further training steps on the clip's own frames; None: in proportion to ``steps``
+    steps: PositiveCount = 400
+    clip_steps: Count | None = None  # further training steps on the clip's own frames; None: in proportion to ``steps``
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        check_number("edit.steps", self.steps, 1)
-        check_number("edit.clip_steps", self.clip_steps or 0, 0)
         if (self.examples is None) == (self.file is None):
             hint = "set either edit.examples=FOLDER to learn a style, or edit.file=PATH to use a learned one"
             raise ConfigError("edit", f"edit.examples = {self.examples}, edit.file = {self.file}", hint)

@@ -11,7 +11,7 @@ from tempcons.editing.styles.file import STYLE_KIND, read_style, save_style
 from tempcons.errors import ConfigError, TempconsError, WeightsError
 from tempcons.networks.weights.assets import save_asset
 from tempcons.run.arguments import expand_arguments
-from tempcons.run.stages.style_size import family_for_styles
+from tempcons.run.preflight import family_for_styles
 
 pytestmark = pytest.mark.slow
 

@@ -22,8 +22,7 @@ from tempcons.faces.openings import closed_eyes, lid_gaps, opening_rarity
 from tempcons.faces.template import load_template
 from tempcons.run.metrics.kept_motion import kept_motion
 from tempcons.run.report.full_frames import compared_range
-from tempcons.run.stages.measured_frames import measured_indices
-from tempcons.run.stages.phases import with_anchors
+from tempcons.run.stages.phases import measured_indices, with_anchors
 from tempcons.video.clip import read_clip
 
 pytestmark = pytest.mark.slow
