@@ -75,7 +75,7 @@ class ClipRoutes:
         return web.json_response({"clip": session.name})
 
     async def state(self, request: web.Request) -> web.Response:
-        """Return :meth:`Session.state`; ``brief`` leaves out the lists of frames."""
+        """Return :meth:`Session.state`; ``brief`` leaves out the times of the frames."""
         return web.json_response(self._session(request).state("brief" not in request.query))
 
     async def hold(self, request: web.Request) -> web.WebSocketResponse:

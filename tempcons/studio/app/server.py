@@ -19,7 +19,7 @@ from tempcons.studio.app.finished import REPORTS_ROUTE, RESULTS_ROUTE, Results
 from tempcons.studio.app.messages import describe_error
 from tempcons.studio.app.options import Options
 from tempcons.studio.app.playback import PlayableCopies, poster
-from tempcons.studio.app.sliders import baked_edits, sliders
+from tempcons.studio.app.sliders import baked_edits
 from tempcons.studio.app.tiles import OWN, edit_names, tiles_for_text
 from tempcons.studio.app.transfers import SOURCE, jpeg_response, receive
 from tempcons.studio.app.workspace import Workspace
@@ -63,7 +63,6 @@ class Server:
             [
                 web.get("/", self.page),
                 web.get("/clean", self.clean_view),
-                web.get("/edits", self.edits),
                 web.get("/tiles", self.tiles),
                 web.post("/words", self.words),
                 web.post("/filters", self.add_filter),
@@ -102,11 +101,6 @@ class Server:
 
     async def clean_view(self, request: web.Request) -> web.FileResponse:
         return web.FileResponse(PAGE / "clean.html")
-
-    async def edits(self, request: web.Request) -> web.Response:
-        """List the generator's edits."""
-        edits = [asdict(slider) | {"is_look": slider.is_style} for slider in sliders(self.options.family)]
-        return web.json_response(edits)
 
     async def tiles(self, request: web.Request) -> web.Response:
         """List the tiles, and name the edits that are baked from one frame, and the folder of the results."""

@@ -133,7 +133,7 @@ class Session:
             "inversion_s": Estimate(INVERSION, frames, durations).left_s,
         }
         if with_frames:
-            state |= {"frame_ids": self.clip.frame_ids.tolist(), "times_s": edges_s[:-1]}
+            state["times_s"] = edges_s[:-1]
         # Inversions run one after the other, and show as one.
         if jobs := [job.progress() for person in people if (job := person.inversion) and job.is_running]:
             current = max(jobs, key=lambda job: job.passed_s)
@@ -145,7 +145,7 @@ class Session:
     def _face_state(self, box: np.ndarray, place: str) -> dict[str, Any]:
         state = {"box": box.tolist(), "place": place, "chosen": place in self.people}
         if (person := self.people.get(place)) is not None:
-            state |= {"editable": True, "whole": person.refined is not None}
+            state["whole"] = person.refined is not None
             state |= {"lacks": sorted(person.inapplicable_edits), "poster": person.poster}
         return state
 

@@ -31,15 +31,12 @@ EDITORS = {f"tempcons.editing.editors.{kind.__name__}": kind for kind in (Direct
 
 @dataclass(frozen=True)
 class Slider:
-    """An edit with strengths from ``low`` to ``high``, as ``GET /edits`` lists it."""
+    """An edit with strengths from ``low`` on."""
 
     plus: str  # the edit's name
     minus: str  # the name of the opposite edit, which negative strengths mean; may be empty
-    title: str
-    minus_title: str
     low: float
-    high: float
-    is_style: bool  # the route also returns this field as "is_look"
+    is_style: bool
 
 
 def sliders(family: str) -> list[Slider]:
@@ -54,9 +51,8 @@ def sliders(family: str) -> list[Slider]:
     result = []
     for name in sorted(is_style.keys() - opposites.values(), key=lambda name: (is_style[name], order.index(name))):
         minus = opposites.get(name, "")
-        title, low, high = title_and_range(name)
-        minus_title, _, minus_high = title_and_range(minus)
-        result.append(Slider(name, minus, title, minus_title, -minus_high if minus else low, high, is_style[name]))
+        low = -title_and_range(minus)[2] if minus else title_and_range(name)[1]
+        result.append(Slider(name, minus, low, is_style[name]))
     return result
 
 

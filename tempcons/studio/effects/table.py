@@ -176,11 +176,6 @@ class Effect:
         return effect
 
     @property
-    def displaces(self) -> bool:
-        """Whether the effect moves the skin, together with any layers below."""
-        return bool(self.action_units or self.shifts or self.eye_opening) or self.layer == "closed_eyes"
-
-    @property
     def dye(self) -> Dye | None:
         """The dye in whose shades the effect's colour is looked up; None for an effect without a colour."""
         return next((dye for dye in DYES if self.layer.removeprefix("grey_") == dye), None)

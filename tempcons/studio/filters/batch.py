@@ -2,7 +2,6 @@
 
 import hashlib
 import json
-import logging
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
@@ -20,8 +19,6 @@ from tempcons.studio.filters.stored_layers import encode_layer
 from tempcons.video.images import image_paths
 from tempcons.video.output import Targets
 from tempcons.video.read import check_source
-
-log = logging.getLogger(__name__)
 
 FOLDER = "applied"  # the subfolder of ``output.root`` that gets the results
 RECORDS = ".records"  # a folder next to the results, which records the source and settings of each

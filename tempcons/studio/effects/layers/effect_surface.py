@@ -30,7 +30,8 @@ def effect_surface(effect: Effect) -> Surface:
         # A pigment darkens the skin by multiplication, which keeps the pores. Any brightening is added on top.
         kept = kept * (1 + alpha * (factor.clip(max=1) - 1))
         added = added + alpha * ((factor - 1).clip(0) - added)
-    displacement = _displacement(effect) if effect.displaces else Displacement.none()
+    moves_skin = effect.action_units or effect.shifts or effect.eye_opening
+    displacement = _displacement(effect) if moves_skin else Displacement.none()
     return Surface((kept.clip(0) - 1).astype(np.float32), added.astype(np.float32), displacement)
 
 
