@@ -30,9 +30,8 @@ class TuningConfig:
     """Settings of stitch tuning. Steps, learning rate and weights follow Tzaban et al. 2022."""
 
     steps: PositiveCount  # maximum number of optimiser steps on the first frames of a scene
-    steps_after: (
-        PositiveCount  # maximum number of steps on later frames, which start from the previous frames' generator
-    )
+    # maximum number of steps on later frames, which start from the previous frames' generator
+    steps_after: PositiveCount
     batch: PositiveCount  # frames tuned together by one generator
     lr: Positive  # learning rate (Adam)
     lambda_border: NonNegative  # weight of the squared error to the source over the border

@@ -17,7 +17,7 @@ from tempcons.editing.config import EditConfig
 from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.load import load_edit
 from tempcons.networks.family import Family
-from tempcons.networks.image_generator import ImageGenerator
+from tempcons.networks.render import render_images
 
 SAMPLED_FRAMES, GRID = 4, 64  # 4 frames are compared, at 64 x 64 px
 # If an edit removes something, such as glasses, its area is dilated by this many px at the size GRID. The real object
@@ -52,16 +52,10 @@ def change_at_strength_1(part: EditConfig, codes: Tensor, family: Family) -> Ten
     """
     sampled = codes[evenly_spaced(len(codes), SAMPLED_FRAMES)]
     edit = load_edit(replace(part, strength=-1.0 if part.strength < 0 else 1.0), family)
-    before = _render(sampled, family.generator, family.device)
-    after = _render(*edit.apply(sampled, family.generator), family.device)
+    before = render_images(family.generator, sampled, family.device)
+    edited_codes, edited_generator = edit.apply(sampled, family.generator)
+    after = render_images(edited_generator, edited_codes, family.device)
     change = F.interpolate((after - before).abs().mean((0, 1), keepdim=True), (GRID, GRID), mode="area")
     if part.total_strength < 0:
         change = F.max_pool2d(change, 2 * REMOVAL_DILATION + 1, 1, REMOVAL_DILATION)
     return F.avg_pool2d(change, 5, 1, 2, count_include_pad=False)
-
-
-def _render(codes: Tensor, generator: ImageGenerator, device: torch.device) -> Tensor:
-    generator.to(device)
-    images = torch.cat([generator.synthesis(code[None].to(device)).clamp(-1, 1).cpu() for code in codes])
-    generator.to("cpu")
-    return images

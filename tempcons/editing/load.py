@@ -10,17 +10,16 @@ from tempcons.editing.editor import Edit
 from tempcons.errors import ConfigError
 from tempcons.networks.family import Family
 from tempcons.networks.image_generator import ImageGenerator
-from tempcons.networks.weights.assets import Asset
 
 
-def load_edit(config: EditConfig, family: Family, trained: Asset | None = None) -> Edit:
-    """Load a single edit at its strength. ``trained`` stands in for what the editor's ``prepare`` would train.
+def load_edit(config: EditConfig, family: Family) -> Edit:
+    """Load a single edit at its strength.
 
     Raises:
         WeightsError: a file is missing, damaged, or made for another generator.
         ConfigError: when the edit is applied, if it doesn't return codes of the same shape and a generator.
     """
-    editor = config.editor if trained is None else replace(config.editor, trained=trained)  # type: ignore[type-var]
+    editor = config.editor
     edit = editor.load(family, config.total_strength)
 
     def apply(codes: Tensor, generator: ImageGenerator) -> tuple[Tensor, ImageGenerator]:

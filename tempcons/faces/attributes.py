@@ -33,8 +33,3 @@ def detect_attributes(frames: Frames, attributes: Iterable[str] = REGIONS) -> li
     weights = load_asset("attributes", "classifiers").tensors
     images = frames.images(evenly_spaced(len(frames), NUM_FRAMES))
     return [name for name in attributes if (attribute_features(name, encoder, images) @ weights[name]).median() > 0]
-
-
-def has_attribute(frames: Frames, attribute: str) -> bool:
-    """Return whether most aligned frames show the attribute; see :func:`detect_attributes`."""
-    return bool(detect_attributes(frames, [attribute]))

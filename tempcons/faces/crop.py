@@ -14,6 +14,7 @@ from tempcons.base.arrays import blur, shrunk
 MAX_SAMPLES = 8  # maximum number of samples per crop pixel along each axis
 CENTRE_BELOW_EYES = 0.1  # offset of the crop's centre, in eye-to-mouth distances
 
+FIVE_OF_68 = slice(36, 42), slice(42, 48), [30], [48], [54]  # dlib's points whose means are the five landmarks
 # Padding of a face near the image's edge, as fractions of the quad's side (as in FFHQ's preprocessing).
 BORDER = 0.1
 PADDING = 0.3
@@ -29,31 +30,28 @@ def rot90(vectors: np.ndarray) -> np.ndarray:
     return np.stack([-vectors[..., 1], vectors[..., 0]], axis=-1)
 
 
-def face_axes(landmarks: np.ndarray) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
-    """Return the midpoint of the eyes, the eye-to-eye vector and the eye-to-mouth vector, each (..., 2).
+def five_landmarks(landmarks: np.ndarray) -> np.ndarray:
+    """Return the eyes, the nose and the mouth's corners (..., 5, 2).
 
     Args:
-        landmarks: (..., 5, 2) eyes, nose, mouth corners, or (..., 68, 2) in dlib's order.
+        landmarks: (..., 5, 2) these points, or (..., 68, 2) in dlib's order.
 
     Raises:
         ValueError: the number of landmarks is neither 5 nor 68.
     """
-    if landmarks.shape[-2:] == (68, 2):
-        left = landmarks[..., 36:42, :].mean(-2)
-        right = landmarks[..., 42:48, :].mean(-2)
-        mouth = (landmarks[..., 48, :] + landmarks[..., 54, :]) / 2
-    elif landmarks.shape[-2:] == (5, 2):
-        left, right = landmarks[..., 0, :], landmarks[..., 1, :]
-        mouth = (landmarks[..., 3, :] + landmarks[..., 4, :]) / 2
-    else:
+    if landmarks.shape[-2:] == (5, 2):
+        return landmarks
+    if landmarks.shape[-2:] != (68, 2):
         raise ValueError(f"landmarks must be (..., 5, 2) or (..., 68, 2), got {landmarks.shape}")
-    eyes = (left + right) / 2
-    return eyes, right - left, mouth - eyes
+    return np.stack([landmarks[..., part, :].mean(-2) for part in FIVE_OF_68], axis=-2)
 
 
 def centre_and_axis(landmarks: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     """Return the crop's centre c and half axis x, each (..., 2). Source: FFHQ (Karras et al. 2019, appendix C)."""
-    eyes, eye_to_eye, eye_to_mouth = face_axes(landmarks)
+    left, right, _, left_corner, right_corner = np.moveaxis(five_landmarks(landmarks), -2, 0)
+    eyes = (left + right) / 2
+    eye_to_eye = right - left
+    eye_to_mouth = (left_corner + right_corner) / 2 - eyes
     x = eye_to_eye - rot90(eye_to_mouth)
     x = x / np.linalg.norm(x, axis=-1, keepdims=True)
     width = np.linalg.norm(eye_to_eye, axis=-1, keepdims=True)
@@ -66,6 +64,24 @@ def corners(centre: np.ndarray, axis: np.ndarray) -> np.ndarray:
     """Build quads (..., 4, 2) from centres and half axes (..., 2)."""
     y = rot90(axis)
     return np.stack([centre - axis - y, centre - axis + y, centre + axis + y, centre + axis - y], axis=-2)
+
+
+def square_window(points: np.ndarray, down: np.ndarray, input_px: int, scale: float, shift: float = 0.0) -> np.ndarray:
+    """Return the map (2, 3) from a network's input to a square around points (K, 2). The input's corner is at (0, 0).
+
+    Args:
+        down: (2,) the direction of the input's y axis.
+        scale, shift: the square's side and its shift upwards, relative to the extent of the points.
+    """
+    down = down / max(float(np.linalg.norm(down)), 1e-9)
+    axes = np.stack([-rot90(down), down])
+    upright = points @ axes.T
+    low = upright.min(0)
+    high = upright.max(0)
+    side = scale * max(float((high - low).max()), 1.0)
+    corner = (low + high - side) / 2
+    corner[1] -= shift * (high - low)[1]
+    return np.column_stack([side / input_px * axes.T, corner @ axes])
 
 
 def side_px(quads: np.ndarray) -> np.ndarray:

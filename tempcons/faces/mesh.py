@@ -11,7 +11,7 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from tempcons.faces.crop import sample_affine, transform
+from tempcons.faces.crop import sample_affine, square_window, transform
 from tempcons.networks.lite import LiteNetwork
 from tempcons.networks.weights.lite import load_lite
 
@@ -88,13 +88,7 @@ def face_window(points: np.ndarray) -> np.ndarray:
     The input's corner is at (0, 0).
     """
     down = points[CHIN, :2] - points[FOREHEAD, :2]  # unlike the eye line, this is stable in profile
-    down = down / max(float(np.linalg.norm(down)), 1e-9)
-    axes = np.array([[down[1], -down[0]], down])
-    upright = points[:, :2] @ axes.T
-    low = upright.min(0)
-    high = upright.max(0)
-    side = MARGIN * max(float((high - low).max()), 1.0)
-    return np.column_stack([side / INPUT_PX * axes.T, ((low + high - side) / 2) @ axes])
+    return square_window(points[:, :2], down, INPUT_PX, MARGIN)
 
 
 def opposite_points(contour: np.ndarray) -> tuple[np.ndarray, np.ndarray]:

@@ -6,6 +6,7 @@ from functools import cache, cached_property
 import numpy as np
 
 from tempcons.faces import mesh
+from tempcons.faces.crop import five_landmarks
 from tempcons.faces.pose import Pose, PoseFitter, fit_pose
 from tempcons.networks.weights.arrays import asset_path, load_arrays
 
@@ -54,8 +55,7 @@ class Template:
 
     def fit_to_landmarks(self, landmarks: np.ndarray) -> np.ndarray:
         """Pose the template on landmarks (5, 2) or (68, 2), and return its points (468, 3) in their pixels."""
-        if len(landmarks) == 68:  # 68 landmarks are in dlib's order
-            landmarks = np.stack([landmarks[36:42].mean(0), landmarks[42:48].mean(0), *landmarks[[30, 48, 54]]])
+        landmarks = five_landmarks(landmarks)
         reference = np.stack([self.shape[indices].mean(0) for indices in FIVE_POINTS])
         affine = np.linalg.lstsq(reference - reference.mean(0), landmarks - landmarks.mean(0), rcond=None)[0]
         depth_axis = np.cross(*affine.T)

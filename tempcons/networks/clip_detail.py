@@ -21,7 +21,7 @@ from tempcons.base.warp import downscale
 from tempcons.networks.detail_encoder import ALL_CELLS, CELLS, LAYERS, SIZE, DetailEncoder
 from tempcons.networks.frame_keys import find_frames, has_key, without_keys
 from tempcons.networks.image_generator import ImageGenerator, Noise
-from tempcons.networks.mobile_stylegan import MobileStyleGAN
+from tempcons.networks.mobile_stylegan import MobileStyleGAN, cells_around
 from tempcons.networks.thumbnail import Thumbnails
 
 MARGIN_CELLS = 2  # the maps of a window are computed with so many cells around it
@@ -159,8 +159,7 @@ class DetailedGenerator(MobileStyleGAN):
     ) -> Tensor:
         """See the base class. The maps are computed only around the window, which changes them a little."""
         if noise == "const":
-            top_down, left_right = (_cells_around(part, size or self.size) for part in (rows, columns))
-            noise = self._with_maps(w, (top_down, left_right))
+            noise = self._with_maps(w, cells_around((rows, columns), size or self.size, CELLS, MARGIN_CELLS))
         return super().render_window(w, rows, columns, size, noise=noise, start=start)
 
     def noises_of(self, w: Tensor, noise: Noise = "const") -> Sequence[Tensor | None]:
@@ -181,10 +180,3 @@ class DetailedGenerator(MobileStyleGAN):
                 maps = ((1 - kept) * plain).to(maps.dtype).addcmul(maps, kept.to(maps.dtype))
             noises[layer] = maps
         return noises
-
-
-def _cells_around(pixels: slice, size: int) -> slice:
-    """Return the cells around a range of the rows or columns of an image of ``size`` px."""
-    first = pixels.start * CELLS // size - MARGIN_CELLS
-    stop = -(-pixels.stop * CELLS // size) + MARGIN_CELLS
-    return slice(max(0, first), min(CELLS, stop))

@@ -16,7 +16,7 @@ from torch import Tensor, nn
 
 from tempcons.base.resample import Window
 from tempcons.networks.generator import LEAKY_SLOPE
-from tempcons.networks.mobile_stylegan import BEFORE_HEAD, CHANNELS, HEAD_SIZE, MobileStyleGAN
+from tempcons.networks.mobile_stylegan import BEFORE_HEAD, CHANNELS, HEAD_SIZE, MobileStyleGAN, scaled_window
 from tempcons.networks.thumbnail import Thumbnails
 
 SIZE = HEAD_SIZE  # the side in px of the frames that it reads, at any size of the generator
@@ -43,9 +43,7 @@ class Detail(NamedTuple):
 
 def in_cells(values: Tensor, cells: Window) -> Tensor:
     """Crop square images or maps (..., S, S) to a window of cells."""
-    step = values.shape[-1] // CELLS
-    rows, columns = (slice(step * part.start, step * part.stop) for part in cells)
-    return values[..., rows, columns]
+    return values[(..., *scaled_window(cells, values.shape[-1] // CELLS))]
 
 
 def run_block(generator: MobileStyleGAN, side: int, x: Tensor, w: Tensor, cells: Window, maps: Tensor | None) -> Tensor:

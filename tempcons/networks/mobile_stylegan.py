@@ -52,19 +52,17 @@ def _left_and_right(mean: Tensor, detail: Tensor) -> Tensor:
     return torch.stack([mean + detail, mean - detail], dim=3).flatten(2, 3)
 
 
-def _receptive_field(window: Window, size: int, side: int) -> Window:
-    """Return the part of a feature map of ``side`` px that a window of an image of ``size`` px depends on."""
+def cells_around(window: Window, size: int, side: int, margin: int) -> Window:
+    """Return the part of a map of ``side`` px under a window of an image of ``size`` px, with a margin in the map."""
     rows, columns = (
-        slice(
-            max(0, part.start * side // size - RECEPTIVE_MARGIN),
-            min(side, math.ceil(part.stop * side / size) + RECEPTIVE_MARGIN),
-        )
+        slice(max(0, part.start * side // size - margin), min(side, math.ceil(part.stop * side / size) + margin))
         for part in window
     )
     return rows, columns
 
 
-def _scaled(window: Window, factor: int) -> Window:
+def scaled_window(window: Window, factor: int) -> Window:
+    """Return the same window in an image that is ``factor`` times as large."""
     rows, columns = (slice(factor * part.start, factor * part.stop) for part in window)
     return rows, columns
 
@@ -256,14 +254,14 @@ class MobileStyleGAN(FaceGenerator):
         """Return the features at ``last`` px that a window of an image depends on, and its slices in their output."""
         noises = self.noises_of(w, noise)
         start = self._features_from_input(w, noises, 4)[0] if start is None else start
-        field = _receptive_field((rows, columns), size, start.shape[-1])
+        field = cells_around((rows, columns), size, start.shape[-1], RECEPTIVE_MARGIN)
         x = _crop(start, field)
         for row, side, block in self._blocks(start.shape[-1], last):
-            upsampled = _scaled(field, 2)
-            field = _receptive_field((rows, columns), size, side)
+            upsampled = scaled_window(field, 2)
+            field = cells_around((rows, columns), size, side, RECEPTIVE_MARGIN)
             window_noises = [None if maps is None else maps[(..., *upsampled)] for maps in noises[row : row + 2]]
             x = self.run(block, x, w[:, row : row + 2], window_noises, _within(field, upsampled))
-        return x, _within((rows, columns), _scaled(field, size // last))
+        return x, _within((rows, columns), scaled_window(field, size // last))
 
     def to_image(self, features: Features, w: Tensor) -> Tensor:
         (x,) = features

@@ -6,14 +6,14 @@ from fractions import Fraction
 from functools import cache
 from pathlib import Path
 from threading import Lock
-from typing import cast
 
 import av
 import numpy as np
 from av.filter import Graph
-from av.sidedata.sidedata import SideDataContainer, Type
+from av.sidedata.sidedata import Type
 
 from tempcons.video.colour import ACCURATE, Colour
+from tempcons.video.display_boxes import side_data
 from tempcons.video.tone_map import tone_map
 from tempcons.video.tracks import Crop
 
@@ -55,10 +55,9 @@ def display_orientation(frame: av.VideoFrame) -> Orientation:
 
     The matrix (a b u, c d v, x y w) maps pixel (p, q) to (a p + c q + x, b p + d q + y); see FFmpeg's display.h.
     """
-    data = cast(SideDataContainer, frame.side_data)  # PyAV's own stub has another type
-    if Type.DISPLAYMATRIX not in data:
+    if (matrix := side_data(frame, Type.DISPLAYMATRIX)) is None:
         return UPRIGHT
-    a, b, _, c, d, *_ = np.frombuffer(bytes(data[Type.DISPLAYMATRIX]), np.int32).tolist()
+    a, b, _, c, d, *_ = matrix.tolist()
     if abs(b) + abs(c) > abs(a) + abs(d):
         return Orientation(swaps_axes=True, flips_x=c < 0, flips_y=b < 0)
     return Orientation(flips_x=a < 0, flips_y=d < 0)
@@ -66,16 +65,10 @@ def display_orientation(frame: av.VideoFrame) -> Orientation:
 
 def stereo_mode(frame: av.VideoFrame) -> str | None:
     """Return how a frame holds two views, by Matroska's name; None if it isn't 3D. See FFmpeg's stereo3d.h."""
-    data = cast(SideDataContainer, frame.side_data)
-    if Type.STEREO3D not in data:
+    if (stereo := side_data(frame, Type.STEREO3D)) is None:
         return None
-    packing, flags = np.frombuffer(bytes(data[Type.STEREO3D]), np.int32, 2).tolist()
+    packing, flags = stereo[:2].tolist()
     return STEREO_MODES[packing][flags & 1] if packing in STEREO_MODES else None
-
-
-def is_spherical(frame: av.VideoFrame) -> bool:
-    """Return whether players project a frame onto a sphere."""
-    return Type.SPHERICAL in cast(SideDataContainer, frame.side_data)
 
 
 @dataclass(frozen=True)
@@ -100,7 +93,7 @@ class VideoInfo:
     timecode: str | None = None  # the timecode of the first frame, such as "10:00:00;00"
     is_animation: bool = False  # a WebP, PNG or AVIF, which Pillow reads
     stereo_mode: str | None = None  # see :func:`stereo_mode`
-    is_spherical: bool = False
+    is_spherical: bool = False  # whether players project the frames onto a sphere
     mastering_boxes: bytes = b""  # see :mod:`.display_boxes`
     spherical_box: bytes = b""
     # If the file is joined from recordings that each count their own time: what to add to the times of each later one.

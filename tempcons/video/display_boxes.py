@@ -27,14 +27,14 @@ OFFSET_TYPES = {b"stco": ">u4", b"co64": ">u8"}
 def mastering_boxes(frame: av.VideoFrame) -> bytes:
     """Return the boxes for a frame's mastering display, light levels and viewing environment, as far as it has them."""
     boxes = b""
-    if (mastering := _side_data(frame, Type.MASTERING_DISPLAY_METADATA)) is not None:
+    if (mastering := side_data(frame, Type.MASTERING_DISPLAY_METADATA)) is not None:
         values = _fractions(mastering[:20])
         red, green, blue, white = np.rint(PER_CHROMATICITY * values[:8]).astype(int).reshape(4, 2)
         darkest, brightest = np.rint(PER_CANDELA * values[8:]).astype(int)
         boxes += _box(b"mdcv", struct.pack(">8H2I", *green, *blue, *red, *white, brightest, darkest))
-    if (levels := _side_data(frame, Type.CONTENT_LIGHT_LEVEL)) is not None:
+    if (levels := side_data(frame, Type.CONTENT_LIGHT_LEVEL)) is not None:
         boxes += _box(b"clli", struct.pack(">2H", *levels[:2]))
-    if (ambient := _side_data(frame, Type.AMBIENT_VIEWING_ENVIRONMENT)) is not None:
+    if (ambient := side_data(frame, Type.AMBIENT_VIEWING_ENVIRONMENT)) is not None:
         scaled = np.rint(_fractions(ambient[:6]) * (PER_CANDELA, PER_CHROMATICITY, PER_CHROMATICITY))
         boxes += _box(b"amve", struct.pack(">I2H", *scaled.astype(int)))
     return boxes
@@ -47,7 +47,7 @@ def stereo_box(mode: str | None) -> bytes:
 
 def spherical_box(frame: av.VideoFrame) -> bytes:
     """Return the box for the projection of a frame of 360° video; nothing if it has none that an MP4 can declare."""
-    mapping = _side_data(frame, Type.SPHERICAL)
+    mapping = side_data(frame, Type.SPHERICAL)
     if mapping is None or mapping[0] not in (EQUIRECTANGULAR, CUBEMAP, TILE):
         return b""
     pose = _box(b"prhd", VERSION + struct.pack(">3i", *mapping[1:4]))
@@ -103,7 +103,8 @@ def _box(kind: bytes, content: bytes) -> bytes:
     return struct.pack(">I4s", 8 + len(content), kind) + content
 
 
-def _side_data(frame: av.VideoFrame, kind: Type) -> np.ndarray | None:
+def side_data(frame: av.VideoFrame, kind: Type) -> np.ndarray | None:
+    """Return one kind of a frame's side data as int32, or None if the frame lacks it."""
     data = cast(SideDataContainer, frame.side_data)  # PyAV's own stub has another type
     return np.frombuffer(bytes(data[kind]), np.int32) if kind in data else None
 

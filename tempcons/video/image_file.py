@@ -15,7 +15,7 @@ from PIL import ExifTags, Image, ImageOps, UnidentifiedImageError
 from tempcons.errors import InputError, UnreadableFileError
 from tempcons.video.colour import HDR
 from tempcons.video.display import UPRIGHT, Orientation
-from tempcons.video.limits import MAX_PHOTO_PIXELS, check_photo_size
+from tempcons.video.limits import MAX_PHOTO_PIXELS, check_frame_size
 from tempcons.video.profiles import deep_grey_to_srgb, rgb_profile, to_rgb
 from tempcons.video.tone_map import tone_map
 
@@ -57,7 +57,7 @@ def open_image(path: Path) -> Iterator[Image.Image]:
         raise InputError("clip", f"{path} is a folder, a pipe or a broken link", "remove it")
     try:
         with open_header(path) as image:
-            check_photo_size(path, image.height, image.width)
+            check_frame_size(path, image.height, image.width, is_photo=True)
             if image.mode == "F":
                 raise InputError("clip", f"{path} has floating-point pixels", "export it with 8 or 16 bits")
             yield image

@@ -11,17 +11,9 @@ MAX_FOLDER_FILES = 50_000  # half an hour at 25 frames per second
 MAX_FOLDER_DEPTH = 50  # of a search for clips
 
 
-def check_photo_size(path: Path, height: int, width: int) -> None:
-    """Raise InputError if an image is larger than the limit."""
-    _check_size(path, height, width, MAX_PHOTO_PIXELS, "a photo")
-
-
-def check_frame_size(path: Path, height: int, width: int) -> None:
-    """Raise InputError if a frame of a video, an animation or a folder is larger than the limit."""
-    _check_size(path, height, width, MAX_FRAME_PIXELS, "a video frame")
-
-
-def _check_size(path: Path, height: int, width: int, max_pixels: int, kind: str) -> None:
+def check_frame_size(path: Path, height: int, width: int, is_photo: bool = False) -> None:
+    """Raise InputError if a frame of a video, an animation or a folder, or else a photo, is larger than its limit."""
+    kind, max_pixels = ("a photo", MAX_PHOTO_PIXELS) if is_photo else ("a video frame", MAX_FRAME_PIXELS)
     if height * width > max_pixels or max(height, width) > MAX_SIDE:
         finding = (
             f"{path} is too large: {width}x{height} is {height * width:,} pixels; "

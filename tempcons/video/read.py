@@ -14,13 +14,14 @@ import av
 import numpy as np
 from av.container import InputContainer
 from av.filter import Graph
+from av.sidedata.sidedata import Type
 from av.video.stream import VideoStream
 
 from tempcons.errors import InputError, NoVideoTrackError, UnreadableFileError
 from tempcons.video.animation import is_animation, probe_animation, read_animation
 from tempcons.video.colour import detect_colour
-from tempcons.video.display import VideoInfo, display_orientation, frame_converter, is_spherical, stereo_mode
-from tempcons.video.display_boxes import mastering_boxes, spherical_box
+from tempcons.video.display import VideoInfo, display_orientation, frame_converter, stereo_mode
+from tempcons.video.display_boxes import mastering_boxes, side_data, spherical_box
 from tempcons.video.limits import MAX_FRAME_PIXELS, check_frame_size
 from tempcons.video.scan import Ticks, is_constant_rate, mean_rate, one_after_another, scan, ticks_to_seconds
 from tempcons.video.timecode import start_timecode
@@ -104,10 +105,8 @@ def probe(path: Path, last: int | None = None) -> VideoInfo:
     """
     if is_animation(path):
         return probe_animation(path)
-    try:
-        stat = path.stat()
-    except OSError:
-        return _probe_video(path, last)  # this raises an error that says what is wrong
+    check_source(path)
+    stat = path.stat()
     version = path, stat.st_ino, stat.st_size, stat.st_mtime_ns
     if (known := _last_probed.get(version)) is not None:
         return known
@@ -163,7 +162,7 @@ def _probe_video(path: Path, last: int | None) -> VideoInfo:
             codec=stream.codec.canonical_name,
             timecode=start_timecode(container),
             stereo_mode=stereo_mode(frame),
-            is_spherical=is_spherical(frame),
+            is_spherical=side_data(frame, Type.SPHERICAL) is not None,
             mastering_boxes=mastering_boxes(frame),
             spherical_box=spherical_box(frame),
             joins_s=joins_s,

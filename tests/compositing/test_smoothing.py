@@ -1,10 +1,12 @@
 """Temporal smoothing of an edit on a moving face."""
 
+from collections.abc import Callable
+
 import cv2
 import numpy as np
 import pytest
 
-from tempcons.compositing.replacement.smoothing import CropValues, estimate_motion, smooth_along_motion, warp_image
+from tempcons.compositing.replacement.smoothing import DIS, CropValues, Motion, smooth_along_motion, warp_image
 
 SIDE, TOTAL, STEP = 64, 16, 1
 
@@ -14,6 +16,10 @@ def texture() -> np.ndarray:
     """A texture (SIDE, SIDE) uint8 that optical flow can track."""
     noise = np.random.default_rng(0).uniform(0, 255, (SIDE, SIDE)).astype(np.float32)
     return cv2.normalize(cv2.GaussianBlur(noise, (0, 0), 2), None, 0, 255, cv2.NORM_MINMAX).astype(np.uint8)
+
+
+def estimate_motion(gray: Callable[[int], np.ndarray]) -> Motion:
+    return lambda source, target: DIS.estimate(gray(source), gray(target))
 
 
 def test_a_single_flicker_is_spread_and_the_order_stays(texture) -> None:

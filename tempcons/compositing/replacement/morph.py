@@ -3,8 +3,8 @@
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import bounding_box
 from tempcons.compositing.replacement.smoothing import DIS, warp_image
+from tempcons.video.transparency import changed_box
 
 MARGIN_PX = 16  # margin around the changed pixels; DIS flow also needs images of at least this size
 
@@ -15,8 +15,7 @@ def morph(source: np.ndarray, edited: np.ndarray, amount: float) -> np.ndarray:
     Blending alone would show the lips and eyes of both. Pixels that are the same in both frames keep their values.
     """
     changed = (source != edited).any(2)
-    (left, top), (right, bottom) = bounding_box(changed)
-    window = np.s_[max(top - MARGIN_PX, 0) : bottom + MARGIN_PX, max(left - MARGIN_PX, 0) : right + MARGIN_PX]
+    window = changed_box(source, edited, MARGIN_PX)
     images = [np.ascontiguousarray(frame[window]) for frame in (source, edited)]
     if min(images[0].shape[:2]) >= 2 * MARGIN_PX:
         flow = DIS.estimate(*(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) for image in images))

@@ -36,23 +36,15 @@ class CropValues(NamedTuple):
     position: int
 
 
-def estimate_motion(gray: Callable[[int], np.ndarray]) -> Motion:
-    """Return a function from two frame positions to the flow (H, W, 2) in px between those frames.
-
-    Args:
-        gray: maps a frame position to its grey image (H, W) uint8.
-    """
+def crop_motion(crops: Frames) -> Motion:
+    """Return a function from two positions in aligned crops to the flow (GRID, GRID, 2) in px between those frames."""
 
     @lru_cache(FLOW_CACHE_SIZE)
     def motion(source: int, target: int) -> np.ndarray:
-        return DIS.estimate(gray(source), gray(target))
+        grays = (luma(load_crop(crops, index, GRID).astype(np.uint8)) for index in (source, target))
+        return DIS.estimate(*grays)
 
     return motion
-
-
-def crop_motion(crops: Frames) -> Motion:
-    """Return the flow function of aligned crops."""
-    return estimate_motion(lambda index: luma(load_crop(crops, index, GRID).astype(np.uint8)))
 
 
 def smooth_along_motion(

@@ -9,7 +9,7 @@ import torch
 from torch import Tensor, nn
 
 from tempcons.base.frames import Frames
-from tempcons.faces.attributes import has_attribute
+from tempcons.faces.attributes import detect_attributes
 from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.networks.linear_probes import LinearProbes
 from tempcons.networks.weights.assets import load_asset
@@ -22,6 +22,6 @@ def glasses_prior(frames: Frames, encoder: nn.Module | None) -> tuple[Tensor | f
     """Return an offset (L, D) for the encoder's codes and a constraint on them; no-ops for other encoders."""
     if not isinstance(encoder, FaceEncoder):
         return 0.0, nn.Identity()
-    if has_attribute(frames, "glasses"):
+    if "glasses" in detect_attributes(frames, ["glasses"]):
         return STRENGTH * load_asset("directions", "directions").tensors["eyeglasses"], nn.Identity()
     return 0.0, LinearProbes(**load_asset("glasses", "glasses").tensors)

@@ -19,7 +19,7 @@ from tempcons.compositing.style_layer.frame_filter import CROP_PX, luma
 from tempcons.editing.styles.training import PeopleTraining, grid_loss, pixel_weights, window_around
 from tempcons.faces import mesh
 from tempcons.networks.flow import DISFlow
-from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
+from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN, scaled_window
 from tempcons.networks.training.losses import laplacian, sharpness_loss
 
 FULL_SIZE = 2 * CROP_PX  # the side in px of the generator's largest images
@@ -86,13 +86,11 @@ class DetailTraining(PeopleTraining):
         number = int(self.global_step // STEPS_PER_PERSON + random.integers(POOL))
         person = self.person(number % len(self.codes) if self.inverted is None else number)
         window = window_around(random.normal(person.nose - [0, 0.06], WINDOW_SPREAD), WINDOW, HEAD_SIZE)
-        rows, columns = (slice(4 * part.start, 4 * part.stop) for part in window)
-        full = self.network.render_window(person.code, rows, columns, FULL_SIZE, start=person.features)
+        full = self.network.render_window(person.code, *scaled_window(window, 4), FULL_SIZE, start=person.features)
         fine = F.avg_pool2d(full, 2)
         coarse = F.avg_pool2d(fine, 2)
         head = person.coarse[(..., *window)]
-        rows, columns = (slice(2 * part.start, 2 * part.stop) for part in window)
-        target = person.fine[..., rows, columns]
+        target = person.fine[(..., *scaled_window(window, 2))]
         top, left = random.integers(2, size=2)  # a random offset keeps the stride of LPIPS from printing a grid
         error = F.avg_pool2d((fine - target).abs(), 2) + (coarse - head).abs()
         loss = self.lpips_loss(coarse, head) + self.lpips_loss(fine[..., top:, left:], target[..., top:, left:])

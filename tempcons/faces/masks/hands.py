@@ -8,7 +8,7 @@ from functools import cache
 import cv2
 import numpy as np
 
-from tempcons.faces.crop import rot90, sample_affine, transform
+from tempcons.faces.crop import sample_affine, square_window, transform
 from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.raster import SUBPIXEL_BITS
 from tempcons.networks.weights.lite import load_lite
@@ -52,7 +52,7 @@ class HandTracker:
 
         for hand in self.hands:
             points = transform(image.from_frame, hand)
-            add(_hand_window(points[STABLE_POINTS], points[MIDDLE_KNUCKLE] - points[WRIST], *HAND_WINDOW))
+            add(square_window(points[STABLE_POINTS], points[WRIST] - points[MIDDLE_KNUCKLE], HAND_PX, *HAND_WINDOW))
         if len(hands) < (MAX_HANDS if search else len(self.hands)):
             for palm_centre, window in _detect_palms(image.pixels):
                 if not any(_is_on_hand(hand, transform(image.to_frame, palm_centre)) for hand in hands):
@@ -91,20 +91,6 @@ def _is_on_hand(hand: np.ndarray, point: np.ndarray) -> bool:
     return bool(np.linalg.norm(hand[PALM].mean(0) - point) < 2.5 * finger_width(hand))
 
 
-def _hand_window(points: np.ndarray, up: np.ndarray, scale: float, shift: float) -> np.ndarray:
-    """Return the map (2, 3) from the landmark network's input to a square around points (K, 2).
-
-    ``up`` (2,) is the direction of the fingers.
-    """
-    up = up / max(float(np.linalg.norm(up)), 1e-9)
-    axes = np.stack([rot90(up), -up])
-    low = (points @ axes.T).min(0)
-    high = (points @ axes.T).max(0)
-    side = scale * max(float((high - low).max()), 1.0)
-    corner = (low + high - side) / 2 - [0, shift * (high - low)[1]]
-    return np.column_stack([side / HAND_PX * axes.T, corner @ axes])
-
-
 def _predict_landmarks(image: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
     pixels = sample_affine(image, window, (HAND_PX, HAND_PX), cv2.BORDER_CONSTANT)
     points, presence, *_ = load_lite(HAND_WEIGHTS)(pixels * np.float32(1 / 255))
@@ -129,7 +115,9 @@ def _detect_palms(image: np.ndarray) -> list[tuple[np.ndarray, np.ndarray]]:
         half = pairs[1].max() / 2
         if len(palms) < MAX_HANDS and all(np.linalg.norm(centre - other) > half for other, _ in palms):
             along = half * up / max(float(np.linalg.norm(up)), 1e-9)
-            palms.append((centre, _hand_window(np.stack([centre - along, centre + along]), up, *PALM_WINDOW)))
+            palms.append(
+                (centre, square_window(np.stack([centre - along, centre + along]), -up, HAND_PX, *PALM_WINDOW))
+            )
     return palms
 
 

@@ -10,7 +10,7 @@ from tempcons.api import compose
 from tempcons.base.frames import Frames, to_frames
 from tempcons.editing.inversion.glasses import glasses_prior
 from tempcons.editing.load import load_edit
-from tempcons.faces.attributes import detect_attributes, has_attribute
+from tempcons.faces.attributes import detect_attributes
 from tempcons.networks.family import load_family
 from tempcons.networks.weights.assets import load_asset
 
@@ -22,6 +22,10 @@ PORTRAITS = Path(__file__).parents[4] / "shared/data/ffhq128"
 @pytest.fixture(scope="module")
 def family():
     return load_family(compose().family, torch.device("cpu"), "encoder")
+
+
+def has_attribute(frames, attribute):
+    return attribute in detect_attributes(frames, [attribute])
 
 
 def render(family, codes, edit="eyeglasses", strength=0.0):
