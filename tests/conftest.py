@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 os.environ |= {"WANDB_MODE": "offline", "WANDB_ERROR_REPORTING": "false", "WANDB_SILENT": "true"}
+os.environ["WANDB_CONSOLE"] = "off"  # its hook on stdout would outlive the test, and log errors in later ones
 if os.environ.get("OMP_NUM_THREADS") == "1":  # as make sets it; OpenCV has a variable of its own
     os.environ.setdefault("OPENCV_FOR_THREADS_NUM", "1")
 if not (WANTS_REAL_GPU := os.environ.get("TEMPCONS_TEST_GPU") == "1"):  # only make test-gpu uses the machine's GPU

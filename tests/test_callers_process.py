@@ -38,7 +38,7 @@ def edit(tmp_path_factory) -> Iterator[Callable[..., tempcons.Result]]:
     paths = f"align.landmarks_path={points}", f"output.cache={folder}/cache", f"output.root={folder}"
     quick = "phase=both", "inversion=encoder", "trainer=cpu", "phase1.steps=1", "phase2.steps=1"
     with random_weights(folder / "weights"):
-        yield partial(tempcons.edit, clip, *paths, *quick, "metrics.every_epochs=0", "residual_motion=0")
+        yield partial(tempcons.edit, clip, *paths, *quick, "metrics.every_epochs=0", "residual_motion=false")
 
 
 def process_state() -> dict:

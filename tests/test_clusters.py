@@ -70,7 +70,7 @@ def test_eight_devices_train_phase_1_as_far_as_one(tmp_path, mapper):
     phases = phases_of(tiny_edited(), recipe, tmp_path / "eight", trainer=replace(CPU, devices=8))
     assert torch.equal(phases.refine_codes().codes, one.codes)
     assert not torch.equal(one.codes, phases.video.codes)
-    assert phases.plan("phase2").trainer.devices == 8
+    assert phases.plan.phases["phase2"].trainer.devices == 8
 
 
 @pytest.mark.parametrize(("capability", "precision"), [("7.5", "32-true"), ("8.0", "bf16-mixed")])
@@ -82,10 +82,9 @@ def test_a_card_computes_in_a_precision_that_it_has(monkeypatch, caplog, capabil
     assert ("has no bfloat16" in caplog.text) == (precision == "32-true")
 
 
-@pytest.mark.parametrize("files", ["docs/*.md", "tempcons/**/*.py", "tests/consistency/test_real_generators.py"])
-def test_a_bare_trainer_takes_one_gpu(files):
+def test_the_manuals_own_trainers_take_one_gpu():
     """Otherwise Lightning starts the whole program again for each further one."""
-    text = "".join(path.read_text(encoding="utf-8") for path in ROOT.glob(files))
+    text = "".join(path.read_text(encoding="utf-8") for path in ROOT.glob("docs/*.md"))
     calls = re.findall(r"pl\.Trainer\((.*?)\)", text)
     assert calls
     assert [arguments for arguments in calls if "devices=1" not in arguments] == []

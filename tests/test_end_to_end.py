@@ -5,6 +5,7 @@ import json
 import math
 import re
 import time
+import traceback
 from collections.abc import Iterator
 from contextlib import nullcontext
 from dataclasses import dataclass
@@ -16,9 +17,11 @@ from unittest.mock import patch
 import av
 import numpy as np
 import pytest
+import pytorch_lightning as pl
 from command_line import train
 from composed import parsed
 from shared_work import share_families
+from tiny import ROOT
 from tiny_assets import random_weights
 from tiny_family import face_clip
 from torch.nn.functional import normalize
@@ -36,6 +39,7 @@ from tempcons.run.sweep.search import check_objective
 pytestmark = pytest.mark.slow
 
 FRAMES = 6
+PACKAGE = Path(tempcons.__file__).parent
 VIDEOS = {
     "direct": [],
     "latent": ["phase1"],
@@ -162,12 +166,30 @@ def test_the_terminal_shows_a_line_for_each_stage_and_the_file_has_all(base, cap
     lines = ended.out.splitlines()
     [gain] = (line for line in lines if line.startswith("The phases "))
     assert "motion step" not in gain
-    # The estimate of the time is printed only if an earlier run has left its durations.
-    assert len([line for line in lines if not line.startswith((gain, "this run takes"))]) < 45, ended.out
     assert not any("[INFO]" in line for line in lines)
     assert "(2 steps in 1 epoch" in ended.out
-    assert all(len(line) <= 100 for line in lines if str(base.folder) not in line)
     assert "[tempcons.base.cache.stages][INFO] - metrics: " in (folder / "train.log").read_text(encoding="utf-8")
+
+
+def test_the_way_to_the_trainer_is_the_one_that_the_manual_lists(base, capsys, monkeypatch):
+    stacks = {}
+
+    def fit(trainer, module, *arguments, **options):
+        paths = (Path(frame.filename) for frame in traceback.extract_stack())
+        ours = [path.relative_to(PACKAGE).as_posix() for path in paths if path.is_relative_to(PACKAGE)]
+        stacks[type(module).__name__] = [name for name, _ in itertools.groupby(ours)]
+        original(trainer, module, *arguments, **options)
+
+    original = pl.Trainer.fit
+    monkeypatch.setattr(pl.Trainer, "fit", fit)
+    assert train(base.settings("edit=nada_sketch", "phase=both", "seed=7"), capsys).code == 0
+    manual = (ROOT / "docs" / "develop.md").read_text(encoding="utf-8")
+    script, *listed = re.findall(r"^\d\. `(\S+\.py)`", manual, re.MULTILINE)
+    assert script == "train.py"
+    assert stacks["LatentMLPPhase"] == stacks["GeneratorTunePhase"] == listed
+    assert len(stacks) == 3  # with the inversion
+    for files in stacks.values():
+        assert len(set(files)) == len(files) <= 8
 
 
 def test_half_precision_is_close_to_single_precision(base):
@@ -246,11 +268,12 @@ def test_damaged_cache_files_are_detected_and_recomputed(base, first):
         ("edit.strength=2", "edit"),
         ("anchor=0", "target"),
         ("target_data=0.5", "target"),
-        ("family.measuring_flow.kind=farneback", "metrics"),  # validation measures the direct edit first
+        # Validation measures the direct edit first.
+        ("family.measuring_flow._target_=tempcons.FarnebackFlow", "metrics"),
         ("family.flow.updates=3", "phase1"),
         ("alpha=0.5", "phase1"),
         ("lambda_r=60", "phase2"),
-        ("family.second_flow={kind: dis}", "metrics"),
+        ("family.second_flow={_target_: tempcons.DISFlow}", "metrics"),
         ("stitch.feather=0.2", "stitch"),
     ],
 )

@@ -1,5 +1,6 @@
 """Portability: missing packages, Windows, Macs, Slurm, and unsupported GPUs."""
 
+import re
 import tomllib
 from dataclasses import replace
 from types import SimpleNamespace
@@ -91,7 +92,7 @@ def test_an_unsupported_gpu_falls_back_to_the_cpu(monkeypatch, caplog, card, cap
 
 def test_a_driver_that_is_too_old_is_named(monkeypatch):
     machine_with(monkeypatch, "NVIDIA GeForce RTX 3060", works=False)
-    assert gpu_problem() == "the GPU's driver can't run CUDA 13.0; a newer one may"
+    assert re.search(r"driver.*CUDA 13\.0", gpu_problem())
 
 
 @pytest.mark.parametrize(

@@ -44,7 +44,7 @@ weights = contextlib.ExitStack()
 share_work(weights.enter_context(pytest.MonkeyPatch.context()))
 weights.enter_context(random_weights(pathlib.Path("weights").absolute()))
 QUICK = "inversion=encoder trainer=cpu phase1.epochs=1 phase1.steps=1 phase2.steps=1 metrics.every_epochs=0".split()
-QUICK += ["align.landmarks_path=points.npy", "output.cache=cache", "logger.wandb=disabled", "residual_motion=0"]
+QUICK += ["align.landmarks_path=points.npy", "output.cache=cache", "logger.wandb=disabled", "residual_motion=false"]
 
 def train(target):
     "Return the value of the loss, and whether phase 2 came from the cache."
@@ -70,6 +70,7 @@ def folder(tmp_path_factory) -> Path:
     package = Path(tempcons.__file__).parent
     shutil.copytree(package, folder / "checkout/tempcons")
     shutil.copytree(package.parent / "conf", folder / "checkout/conf")
+    (folder / "unchanged.py").write_text(LOSS, encoding="utf-8")
     face_clip(folder, 3)
     return folder
 
@@ -122,12 +123,14 @@ def test_a_module_that_is_edited_after_its_import_leaves_nothing_for_the_new_cod
 def test_autoreload_trains_with_each_new_loss(cell, folder, autoreload):
     (folder / "own.py").write_text(LOSS, encoding="utf-8")
     assert cell("train('own.Own')") == (2, False)
-    cell("edit('own.py', 'SCALE = 1', 'SCALE = 1  # a comment')")
-    assert "phase2" in cell("print(train('own.Own'))", printed=True).partition("from the cache: ")[2].splitlines()[0]
-    assert cell("hash_target('own.Own')") == hash_in_new_process(folder, "own.Own")
     assert cell("edit('own.py', '* 2', '* 3'); train('own.Own')") == (2, False)  # it is reloaded before the next cell
     assert cell("train('own.Own')") == (3, False)
-    assert cell("train('own.Own')") == (3, True)
+
+
+def test_a_module_that_is_older_than_the_kernel_shares_its_results(cell, folder):
+    assert cell("train('unchanged.Own')") == (2, False)
+    assert "phase2" in cell("print(train('unchanged.Own'))", printed=True).partition("from the cache: ")[2]
+    assert cell("hash_target('unchanged.Own')") == hash_in_new_process(folder, "unchanged.Own")
 
 
 def test_a_change_that_is_undone_in_the_cell_of_the_call_is_not_shared(cell, folder, autoreload):

@@ -14,7 +14,7 @@ FOLDER = Path(__file__).parent.parent / "notebooks"
 TIMEOUT_S = 900
 MAX_BYTES = 300_000
 PHASES = ["phase1.epochs=1", "phase1.steps=1", "phase2.steps=1", "metrics.every_epochs=0"]
-CLIP = ["inversion=encoder", "residual_motion=0", *PHASES]
+CLIP = ["inversion=encoder", "residual_motion=false", *PHASES]
 TINY = {
     "01_first_edit": ["clip.num_frames=5", "anchor=0", "stitch.detail=false", *CLIP],  # e_long needs frames 0 and 4
     "02_read_a_sweep": ["clip.num_frames=2", *CLIP],

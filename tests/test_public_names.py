@@ -26,7 +26,7 @@ def test_type_checkers_may_read_the_package():
 
 
 def test_importing_the_package_loads_no_large_library():
-    code = "import sys, tempcons as t; t.errors, t.api.compose, t.edit, t.make_consistent; print(*sys.modules)"
+    code = "import sys, tempcons as t; t.TempconsError, t.compose, t.edit, t.make_consistent; print(*sys.modules)"
     modules = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
     assert not {"torch", "numpy", "hydra"} & set(modules)
 

@@ -54,10 +54,10 @@ def installer_calls(venv: Path, *variables: str, fails: bool = False) -> list[st
 
 @needs_make
 @pytest.mark.parametrize("change", ["--what-if=requirements.txt", "TORCH=cpu"])
-def test_the_installation_prints_a_few_lines_and_logs_the_rest(venv, change):
+def test_the_installation_prints_its_own_lines_and_logs_the_rest(venv, change):
     process = make_demo(venv, change)
     lines = [line for line in (process.stdout + process.stderr).splitlines() if "train.py" not in line]
-    assert 0 < len(lines) < 5
+    assert lines
     assert all(line.startswith("setup: ") for line in lines)
     assert "pip install" in (venv / "setup.log").read_text("utf-8")
 

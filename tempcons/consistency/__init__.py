@@ -9,7 +9,8 @@ The paper is in five files. Read them in this order:
 5. ``generator_phase``: ``GeneratorTunePhase`` tunes the generator (Section 3.3).
 
 ``driver`` then runs both phases on an ``edited_video``, with the ``settings`` of a recipe. ``phase`` has what the two
-modules share, and ``training`` gives each to a Trainer.
+modules share, and ``training`` gives each to a Trainer. ``plan`` decides what they train with, and ``outcome`` measures
+what they have made.
 
 The folders hold the rest:
 

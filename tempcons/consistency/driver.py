@@ -31,7 +31,7 @@ from tempcons.consistency.monitoring.monitor import Monitor
 from tempcons.consistency.pairs import AnchorPairDataModule, PairDataset, frame_pairs
 from tempcons.consistency.phase import ConsistencyPhase
 from tempcons.consistency.phase_files import FRAMES_FILE, load_phase, save_phase, settings_key
-from tempcons.consistency.plan import TRAINED, PhaseInput, Plan, make_plan
+from tempcons.consistency.plan import TRAINED, MethodPlan, PhaseInput, make_plan
 from tempcons.consistency.settings import PHASES, Recipe
 from tempcons.consistency.stage_names import MOVED
 from tempcons.consistency.training import describe_training, train_phase
@@ -267,7 +267,7 @@ class Phases:
         return result
 
     @cached_property
-    def plan(self) -> Plan:
+    def plan(self) -> MethodPlan:
         """The start, steps, learning rates, patches and devices that the phases train with."""
         video = self.video
         given = PhaseInput(

@@ -103,7 +103,7 @@ class PhasePlan:
 
 
 @dataclass(frozen=True)
-class Plan:
+class MethodPlan:
     """What both phases train with on one video."""
 
     video: PhaseInput
@@ -116,7 +116,7 @@ class Plan:
         return records | {"motion_step": bool(records) and self.recipe.residual_motion}
 
 
-def make_plan(recipe: Recipe, video: PhaseInput, trainer: TrainerConfig, has_own_mapper: bool = False) -> Plan:
+def make_plan(recipe: Recipe, video: PhaseInput, trainer: TrainerConfig, has_own_mapper: bool = False) -> MethodPlan:
     """Decide the start and the motion step, and each phase's devices, learning rates, patch and steps.
 
     Args:
@@ -126,7 +126,7 @@ def make_plan(recipe: Recipe, video: PhaseInput, trainer: TrainerConfig, has_own
     start = _possible_start(recipe, video.can_follow_source)
     recipe = replace(recipe, mapper_init=start, residual_motion=is_wanted and video.can_follow_source)
     phases = {phase: _plan_phase(phase, recipe, video, trainer, has_own_mapper) for phase in PHASE_NAMES}
-    return Plan(video, recipe, phases)
+    return MethodPlan(video, recipe, phases)
 
 
 def _plan_phase(

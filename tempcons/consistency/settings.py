@@ -73,9 +73,8 @@ class PhaseSettings:
     # learning rate of Muon for the generator's convolution kernels; None: Adam trains them too
     kernel_lr: NonNegative | None = None
     steps: Count | None = None  # steps per epoch; 0: no training; None: one pass over the pairs
-    patch: Annotated[float, Range(0, 1, above=True)] = (
-        1.0  # side of the square that a step renders, as a fraction of the frame's side
-    )
+    # side of the square that a step renders, as a fraction of the frame's side
+    patch: Annotated[float, Range(0, 1, above=True)] = 1.0
     growth: NonNegative = 0.0  # above 32 frames, ``steps`` is multiplied by (frames / 32) ** growth
     detail_factor: Positive = 1.0  # ``steps`` is multiplied by this if each frame has all of its own detail
     warm_up: Fraction = WARM_UP_FRACTION  # fraction of the steps over which the learning rate rises; the paper has none

@@ -6,7 +6,6 @@ Images are (B, 3, S, S), nominally in [-1, 1], not clamped. W+ codes are (B, L, 
 import math
 from abc import abstractmethod
 from collections.abc import Callable, Sequence
-from inspect import signature
 from itertools import pairwise
 from typing import Any
 
@@ -92,11 +91,6 @@ class FaceGenerator(ImageGenerator):
         layers = [EqualLinear(a, b, lr_mul=0.01, activate=True) for a, b in pairwise(widths)]
         self.style = nn.Sequential(PixelNorm(), *layers)
         self.register_buffer("colour_map", None)
-
-    @property
-    def config(self) -> dict[str, Any]:
-        """Constructor arguments, as plain types."""
-        return {name: getattr(self, name) for name in signature(type(self)).parameters}
 
     def synthesis(self, w: Tensor, noise: Noise = "const") -> Tensor:
         """Render images (B, 3, S, S) from codes (B, L, D).

@@ -16,7 +16,7 @@ from tempcons.base.settings.recipes import choose_domain, plain_values, resolve_
 from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import Count, Fraction, Range, build_dataclass, settings_of
 from tempcons.compositing.settings import ON_MESH, LayerKind, StitchConfig
-from tempcons.consistency.plan import PhaseInput, Plan, make_plan
+from tempcons.consistency.plan import MethodPlan, PhaseInput, make_plan
 from tempcons.consistency.settings import PHASE_NAMES, RECIPE, Recipe, build_recipe
 from tempcons.consistency.setup.method_settings import MethodSettings, build_method_settings
 from tempcons.editing.config import EditConfig
@@ -158,7 +158,7 @@ class Config(MethodSettings):
         return self.recipe_of(self.layer_kinds[0]) if self.layer_kinds else self.recipe
 
     @property
-    def expected_plan(self) -> Plan:
+    def expected_plan(self) -> MethodPlan:
         """The plan of that layer, as far as it is known without the clip and the networks. No run reads it."""
         keeps_motion = self.domain == "out" and adds_detail(self.inversion) and self.family.name == "mobile"
         video = PhaseInput(domain=self.domain, can_follow_source=self.renders_every_frame, keeps_motion=keeps_motion)

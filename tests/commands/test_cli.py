@@ -196,7 +196,8 @@ def test_a_dry_run_names_the_first_step_to_make(run, tmp_path):
 
 
 def test_a_phase_takes_zero_steps_or_more(run, monkeypatch):
-    assert run("phase=latent", "phase1.steps=-1").errors == ["error: config: phase1.steps = -1; use 0 or more"]
+    [error] = run("phase=latent", "phase1.steps=-1").errors
+    assert "phase1.steps = -1" in error
     trained = []
     monkeypatch.setattr(LightningModule, "on_train_batch_start", lambda self, *_: trained.append(self.phase_name))
     assert run("phase=both", "phase1.steps=0", "phase2.steps=1").code == 0

@@ -108,12 +108,6 @@ def test_a_misused_flag_is_one_error(run, command, message):
     assert message in ended.errors[0]
 
 
-def test_only_one_module_imports_private_parts_of_hydra():
-    sources = (ROOT / "tempcons").rglob("*.py")
-    users = [path.name for path in sources if re.search(r"hydra\._|\._instances", path.read_text(encoding="utf-8"))]
-    assert users == ["hydra_internals.py"]
-
-
 def test_importing_the_command_leaves_hydra_as_it_is():
     code = """
 import sys, hydra, hydra._internal.hydra

@@ -283,7 +283,7 @@ def test_an_own_trainer_gives_the_callback_and_saves_the_recipe_as_plain_values(
     assert module.flow_masks is callback
     assert module.hparams.lambda_r == 7
     checkpoint = torch.load(trainer.checkpoint_callback.best_model_path, weights_only=True)
-    assert build_recipe(checkpoint["hyper_parameters"]) == phases.plan(module.phase_name).recipe
+    assert build_recipe(checkpoint["hyper_parameters"]) == phases.plan.phases[module.phase_name].recipe
 
 
 def test_the_progress_line_counts_towards_the_last_step(tmp_path, monkeypatch, caplog):

@@ -23,7 +23,7 @@ def moved_rows(tmp_path, config, *settings):
     edited = edit(*small_clip(family), config, small_context(tmp_path, family))
     phases = phases_of(edited, compose(*settings).recipe, tmp_path, family=family)
     residuals = phases.latent_phase().residuals(edited.codes)
-    return residuals.abs().sum((0, 2)).nonzero().flatten().tolist(), phases.plan_record()["phase1"]["levels"]
+    return residuals.abs().sum((0, 2)).nonzero().flatten().tolist(), phases.plan.phases["phase1"].record()["levels"]
 
 
 @pytest.fixture

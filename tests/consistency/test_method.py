@@ -169,11 +169,4 @@ def test_the_manuals_generator_gets_steadier_and_loads_nothing_of_faces_videos_o
     printed = subprocess.check_output([sys.executable, "-c", program], text=True).splitlines()
     assert float(printed[-2]) > 10
     ours = [name.split(".") for name in printed[-1].split() if name.partition(".")[0] == "tempcons"]
-    assert {parts[1] for parts in ours if parts[1:]} == {
-        "base",
-        "networks",
-        "consistency",
-        "consistent",
-        "errors",
-        "compat",
-    }
+    assert {parts[1] for parts in ours if parts[1:]} == {"base", "networks", "consistency", "consistent", "errors"}

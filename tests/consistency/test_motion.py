@@ -20,6 +20,7 @@ from tempcons.consistency.edited_video import anchor_windows
 from tempcons.consistency.metrics.quality import sharpness
 from tempcons.faces.opening_masks import OpeningMasks
 from tempcons.networks.flow import FarnebackFlow
+from tempcons.networks.weights.fitted_generator import adapt_to_format_1
 from tempcons.networks.weights.stored import save_generator, saved_generator
 
 SWAY = 2.0 * np.sin(np.arange(16))  # px
@@ -114,7 +115,7 @@ def test_a_window_has_the_pixels_of_the_warped_image():
 
 def test_the_generator_of_an_earlier_result_still_warps_its_images(tmp_path):
     generator = tiny_mobile()
-    generator.motion = 0.02 * torch.randn(3, 2, 4, 4)
+    adapt_to_format_1(generator, {"motion": 0.02 * torch.randn(3, 2, 4, 4)})
     codes = tiny_codes(generator)
     window = (slice(12, 20), slice(0, 9))
     images = generator.synthesis(codes)
@@ -176,7 +177,7 @@ def test_a_users_module_gets_the_moved_video_and_loads_it_again(tmp_path):
     assert (tmp_path / "result" / "moved.mp4").is_file()
 
 
-@pytest.mark.parametrize(("settings", "has_source"), [(["residual_motion=0"], True), ([], False)])
+@pytest.mark.parametrize(("settings", "has_source"), [(["residual_motion=false"], True), ([], False)])
 def test_without_the_step_the_moved_frames_are_the_frames(settings, has_source):
     source = swaying(SWAY[:3]).images()[..., :96, :144] if has_source else None
     result = tempcons.make_consistent(Shifting(), LAGGING[:3], *QUICK, *settings, source=source)
@@ -203,10 +204,7 @@ def test_only_a_video_that_can_be_moved_is_calmed_and_a_setting_of_the_unused_ta
     ("settings", "moves"),
     [
         ("", True),
-        ("residual_motion=192", True),
-        ("residual_motion=0", False),
-        ("refit_motion=true", True),
-        ("refit_motion=false", False),
+        ("residual_motion=false", False),
         ("recipe=paper", False),
         ("recipe=paper_literal", False),
         ("recipe=released_code", False),
@@ -218,4 +216,4 @@ def test_only_a_video_that_can_be_moved_is_calmed_and_a_setting_of_the_unused_ta
     ],
 )
 def test_the_papers_recipes_and_detailed_styles_get_the_step_only_on_request(settings, moves):
-    assert parsed("phase=both", *settings.split()).measured_recipe.residual_motion is moves
+    assert parsed("phase=both", *settings.split()).expected_plan.recipe.residual_motion is moves

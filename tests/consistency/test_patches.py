@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 import torch
+from composed import parsed
 from tiny import STYLE_DIM, ZeroFlow, sample_codes, tiny_codes, tiny_lpips, tiny_recipe
 
 from tempcons.consistency.additions.patches import ENTIRE_CROP, TrainingPatch
@@ -94,7 +95,7 @@ def test_a_step_compares_its_patch_with_the_same_part_of_the_target(generator, n
 @pytest.mark.parametrize("fraction", [0.0, 1.5])
 def test_an_impossible_patch_is_refused(fraction):
     with pytest.raises(ConfigError, match=r"phase2\.patch"):
-        tiny_recipe(phase2=replace(tiny_recipe().phase2, patch=fraction))
+        parsed(f"phase2.patch={fraction}")
 
 
 def test_the_lazy_regularisation_sees_the_entire_crop(generator):

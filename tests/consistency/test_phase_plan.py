@@ -10,9 +10,8 @@ from tiny import CPU, tiny_edited, tiny_recipe
 
 from tempcons import compose
 from tempcons.base.cache import make_key
-from tempcons.consistency.driver import Phases
 from tempcons.consistency.pairs import AnchorPairDataModule
-from tempcons.consistency.plan import PhaseInput, plan_phase
+from tempcons.consistency.plan import PhaseInput, make_plan
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.networks.training.callbacks import load_epochs
 
@@ -26,7 +25,7 @@ def sketch(settings):
 
 
 def plan(settings, phase="phase2", video=SHORT):
-    return plan_phase(phase, sketch(settings).recipe, video, sketch(settings).trainer)
+    return make_plan(sketch(settings).recipe, video, sketch(settings).trainer).phases[phase]
 
 
 @pytest.mark.parametrize(
@@ -54,9 +53,9 @@ def test_typed_steps_are_taken_and_the_budgets_are_a_limit(settings, video, step
 
 def test_typed_steps_of_a_compared_recipe_are_taken():
     compared = sketch("compare=tempcons compare.phase2.steps=300 compare.phase2.lr=1e-4").compare
-    planned = plan_phase("phase2", compared, LONG, CPU)
+    planned = make_plan(compared, LONG, CPU).phases["phase2"]
     assert (planned.steps, planned.settings.kernel_lr) == (300, 0.0012)
-    assert plan_phase("phase2", compared, SHORT, CPU).steps == 300
+    assert make_plan(compared, SHORT, CPU).phases["phase2"].steps == 300
 
 
 @pytest.mark.parametrize(
@@ -126,12 +125,12 @@ def test_only_steps_that_change_the_training_train_again(tmp_path):
         ("phase2", "+phase2.repeat_pairs=true"),
     ],
 )
-def test_what_changes_a_plan_changes_the_cache_key(phase, change, tmp_path, monkeypatch):
-    monkeypatch.setattr(Phases, "phase_input", replace(LONG, domain="in", pairs=100))
-
+def test_what_changes_a_plan_changes_the_cache_key(phase, change, tmp_path):
     def key(settings):
         config = sketch(f"trainer.devices=2 lambda_target=0 {settings}")
-        return make_key(phase, phases_of(tiny_edited(), config.recipe, tmp_path, trainer=config.trainer).key(phase))
+        phases = phases_of(tiny_edited(), config.recipe, tmp_path, trainer=config.trainer)
+        phases.plan = make_plan(config.recipe, replace(LONG, domain="in", pairs=100), config.trainer)
+        return make_key(phase, phases.key(phase))
 
     assert key(change) != key("")
 

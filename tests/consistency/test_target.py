@@ -1,11 +1,10 @@
 """The target of ``recipe=tempcons``: consistent along the flow, near the direct edit, window by window."""
 
-from dataclasses import asdict, replace
+from dataclasses import replace
 
 import numpy as np
 import pytest
 import torch
-from composed import parsed
 from small_family import phases_of
 from tiny import FRAMES, SIZE, tiny_edited, tiny_recipe
 
@@ -14,12 +13,6 @@ from tempcons.base.frames import Frames
 from tempcons.consistency.additions.target import RESTORED
 from tempcons.consistency.edited_video import AnchorWindow
 from tempcons.consistency.metrics.quality import sharpness
-from tempcons.consistency.settings import build_recipe
-
-
-def test_the_released_name_of_the_default_solver_works_as_an_override_and_in_a_file():
-    assert parsed("target_solver=least_squares").recipe == (recipe := parsed().recipe)
-    assert build_recipe(asdict(recipe) | {"target_solver": "least_squares"}) == recipe
 
 
 def test_the_paper_has_no_target(tmp_path):
@@ -78,11 +71,3 @@ def test_the_target_loses_flicker_and_gets_its_contrast_back(tmp_path, monkeypat
 def test_target_data_ties_the_steady_target_to_the_direct_edit(tmp_path):
     target, direct = solved_target(tmp_path, target_solver="steady", target_data=1.0)
     assert brightness_flicker(target) == pytest.approx(0.5 * brightness_flicker(direct), rel=0.2)
-
-
-def test_the_released_solver_function_gives_steady_frames():
-    with pytest.deprecated_call():
-        from tempcons.consistency.additions.target import least_squares
-    source, edit = map(Frames, drifting_texture())
-    frames = least_squares(replace(tiny_edited(), frames=edit, aligned=source), tiny_recipe(), None)
-    assert brightness_flicker(Frames(np.stack(list(frames))).images()) < 0.3 * brightness_flicker(edit.images())

@@ -17,9 +17,8 @@ from tempcons.editing.styles.file import save_style
 from tempcons.faces.masks.choice import tracking_weights
 from tempcons.networks.face_encoder import FEATURES, FaceEncoder
 from tempcons.networks.weights import arrays, assets, registry
-from tempcons.networks.weights.assets import save_asset
+from tempcons.networks.weights.assets import load_state, save_asset, save_state
 from tempcons.networks.weights.load import LoadedGenerator
-from tempcons.networks.weights.stored import save_generator, saved_generator
 
 DIRECTIONS = ("smile", "surprised", "angry", "eyeglasses", "sunglasses", "beard", "older", "younger", "closed_eyes")
 LOOKS = ("sketch", "pixar", "disney_princess", "elf", "zombie")
@@ -62,7 +61,9 @@ def write_assets(folder: Path) -> Path:
 
 def load_tiny(path: Path, size: int) -> LoadedGenerator:
     """In place of the published generator, whatever the size."""
-    return LoadedGenerator(saved_generator(path), torch.zeros(STYLE_DIM))
+    generator = tiny_mobile()
+    generator.load_state_dict(load_state(path)[0])
+    return LoadedGenerator(generator, torch.zeros(STYLE_DIM))
 
 
 @contextmanager
@@ -89,5 +90,5 @@ def random_weights(folder: Path) -> Iterator[Path]:
         for name, path in tracking.items():
             registry.entry(name).path.symlink_to(path)
         save_file(random_alexnet(), trunk)
-        save_generator(registry.entry(GENERATOR).path, tiny_mobile())
+        save_state(registry.entry(GENERATOR).path, tiny_mobile().state_dict(), {})
         yield trunk.parent

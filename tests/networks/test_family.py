@@ -14,7 +14,8 @@ from tempcons.networks.family import load_family, load_lpips
 def test_changing_the_flow_network_keeps_the_key_of_the_inversion(tmp_path):
     with random_weights(tmp_path):
         families = [
-            load_family(parsed(f"family.flow.kind={kind}").family, torch.device("cpu")) for kind in ("dis", "farneback")
+            load_family(parsed(f"family.flow._target_=tempcons.{name}").family, torch.device("cpu"))
+            for name in ("DISFlow", "FarnebackFlow")
         ]
     first, second = ([family.cache_key(part) for part in ("networks", "flow")] for family in families)
     assert first[0] == second[0]

@@ -7,13 +7,12 @@ from small_family import one_edit, small_family
 from tiny import tiny_codes, tiny_generator, tiny_mobile
 
 from tempcons.editing.load import load_edit
-from tempcons.networks.generator import noise_at
-from tempcons.networks.weights.stored import save_generator, saved_generator
+from tempcons.networks.weights.fitted_generator import adapt_to_format_1
 
 
 @torch.no_grad()
 @pytest.mark.parametrize("make", [tiny_generator, tiny_mobile])
-def test_learned_noises_begin_as_the_networks_own_and_are_kept(make, tmp_path):
+def test_learned_noises_begin_as_the_networks_own(make):
     base = make(seed=3)
     clip = make(seed=3)
     for network in (base, clip):
@@ -28,30 +27,19 @@ def test_learned_noises_begin_as_the_networks_own_and_are_kept(make, tmp_path):
     images[1][0, ..., 2] += 1
     changed = clip.synthesis(codes)
     assert (changed - base.synthesis(codes)).abs().max() > 0.01
-    save_generator(tmp_path / "clip.safetensors", clip)
-    assert torch.equal(saved_generator(tmp_path / "clip.safetensors").synthesis(codes), changed)
 
 
 @torch.no_grad()
-def test_the_noises_of_format_1_change_with_the_last_row_of_the_codes(tmp_path):
+def test_the_noises_of_format_1_change_with_the_last_row_of_the_codes():
     base = tiny_mobile(seed=3)
     clip = tiny_mobile(seed=3)
     codes = tiny_codes(base, 2)
     [images] = clip.learn_noises([8])
     images.data = torch.cat([images, torch.ones_like(images)])
+    adapt_to_format_1(clip, clip.state_dict())
     codes[:, -1, 0] = torch.tensor([0.0, 0.5])
     still, moved = (clip.synthesis(codes) - base.synthesis(codes)).abs().amax(dim=(1, 2, 3))
     assert still < 1e-5 < 0.01 < moved
-    save_generator(tmp_path / "clip.safetensors", clip)
-    assert torch.equal(saved_generator(tmp_path / "clip.safetensors").synthesis(codes), clip.synthesis(codes))
-
-
-def test_gradient_of_noises_that_change():
-    images = torch.randn(3, 2, 2, 4, dtype=torch.float64, requires_grad=True)
-    row = torch.randn(2, 5).double()
-    assert torch.autograd.gradcheck(lambda images: noise_at(images, row), images)
-    plain = images[0] + row[:, 0, None, None, None] * images[1] + row[:, 1, None, None, None] * images[2]
-    torch.testing.assert_close(noise_at(images, row), plain.permute(0, 3, 1, 2))
 
 
 def test_edits_leave_a_spare_row_as_it_is(tmp_path):

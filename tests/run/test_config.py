@@ -85,13 +85,10 @@ def test_the_familys_calibration_reaches_the_papers_recipe_and_the_command_line_
 
 
 def test_a_value_on_the_command_line_reaches_the_recipe():
-    config = compose(
-        "edit=smile", "lambda_r=50", "phase1.lr=0.3", "+alpha.smile=0.7", "compare=paper", "compare.lambda_m=1"
-    )
+    config = compose("edit=smile", "lambda_r=50", "phase1.lr=0.3", "alpha=0.7", "compare=paper", "compare.lambda_m=1")
     assert (config.recipe.lambda_r, config.recipe.phase1.lr, config.recipe.alpha) == (50, 0.3, 0.7)
     assert config.compare is not None
     assert (config.compare.lambda_r, config.compare.lambda_m, config.compare.alpha) == (200, 1, 0.04)
-    assert compose("edit=beard", "+alpha.smile=0.7").recipe.alpha == 0.12
     assert parsed("alpha=0.5", "edit=nada_sketch").recipe.alpha == 0.5
 
 
@@ -112,7 +109,7 @@ def test_only_reference_frames_of_layers_on_the_mesh_get_the_shorter_phases():
     assert set(steps.values()) == {14, 24}
 
 
-@pytest.mark.parametrize("setting", ["phase2.steps=9", "phase2.steps.in=9", "phase2.steps={in:9}"])
+@pytest.mark.parametrize("setting", ["phase2.steps=9", "phase2={steps:9}"])
 def test_what_a_user_sets_holds_for_every_layer(setting):
     config = compose(setting)
     assert (config.recipe.phase2.steps, config.mesh_recipe.phase2.steps, config.mesh_recipe.phase1.steps) == (9, 9, 12)

@@ -8,6 +8,7 @@ import json
 import shutil
 import sys
 import threading
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
@@ -32,13 +33,13 @@ TINY = """
     metrics.every_epochs=0 phase1.epochs=1 ++phase1.steps=1 ++phase2.steps=2 family.flow.updates=1
 """
 JOINT = "inversion.codes.steps=2"
-INVERSION = f"phase=direct edit=smile residual_motion=0 {JOINT}"
+INVERSION = f"phase=direct edit=smile residual_motion=false {JOINT}"
 STYLE = "inversion=encoder edit=nada_sketch"
 IN_DOMAIN = "inversion=encoder edit=surprised"
-CALM = f"{STYLE} phase=latent residual_motion=0"
+CALM = f"{STYLE} phase=latent residual_motion=false"
 SOLVED = f"{CALM} mapper_init=solved"
-BOTH = f"{IN_DOMAIN} phase=both residual_motion=0"
-PHASE2 = f"{IN_DOMAIN} phase=generator residual_motion=0"
+BOTH = f"{IN_DOMAIN} phase=both residual_motion=false"
+PHASE2 = f"{IN_DOMAIN} phase=generator residual_motion=false"
 FADING = f"{IN_DOMAIN} edit.from=0s"
 WITH_BASELINE = f"{STYLE} phase=latent baselines=[dvp] baselines.dvp.epochs=1 baselines.dvp.width=2"
 TRACKED = f"{STYLE} clip.path=face.mp4 align.landmarks_path=null draft=true"
@@ -107,7 +108,7 @@ GROUPS = [
     Group(CALM, "phase1", "calm_lr_factor=0.5"),
     Group(CALM, "phase1", "anchor=0 typical_anchor=false"),
     Group(CALM, "phase1", "lambda_target=0 flow=dis domain=in"),
-    *separately(CALM, "phase1", "family.flow.size=31 family.measuring_flow.kind=farneback"),
+    *separately(CALM, "phase1", "family.flow.size=31 family.measuring_flow._target_=tempcons.FarnebackFlow"),
     Group(BOTH, "phase1", "recipe=released_code"),
     Group(f"{BOTH} recipe=released_code", "phase1", "mapper_levels=[coarse] lambda_m_phase1=900 outside_power=1"),
     Group(BOTH, "phase2", OF_PHASE2),
@@ -117,7 +118,7 @@ GROUPS = [
     Group(FADING, "stitch", "stitch.mode=poisson stitch.region=head stitch.feather=0.3"),
     Group(CALM, "controls", "metrics.controls=true"),
     Group(WITH_BASELINE, "motion", "metrics.same_motion_step=true"),
-    Group(INVERSION, "metrics", "family.second_flow={kind:dis}"),
+    Group(INVERSION, "metrics", "family.second_flow={_target_:tempcons.DISFlow}"),
     *separately(STYLE, "full_frames", "edit.from=0.04s edit.to=0.06s"),
     Group(FADING, "full_frames", "edit.fade=0"),
     Group(INVERSION, "slices.png", "metrics.slice_row=0.2"),
@@ -283,36 +284,35 @@ CODE_OF_INPUTS = {
 }
 
 
-# These are called back during a stage, for its progress and logs, and by imports.
-LISTENERS = {"tempcons.studio.app.time_left", "tempcons.networks.training.run_log", "tempcons.compat.import_hook"}
+# This is called back during a stage, for its logs.
+LISTENERS = {"tempcons.networks.training.run_log"}
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("settings", [f"edit=nada_elf {JOINT} metrics.controls=true", "inversion=encoder edit=beard"])
 def test_all_code_that_a_stage_runs_is_in_its_key(run, settings, tmp_path, monkeypatch):
-    get, unhashed = Cache.get, {}
+    stage, unhashed = Cache.stage, {}
 
-    def traced_get(self, stage, depends, make, resumable=False):
-        def traced_make(folder):
-            called = set()
+    @contextmanager
+    def traced_stage(self, name, depends, module, resumable=False):
+        called = set()
 
-            def record(frame, *_):
-                called.add(frame.f_globals.get("__name__") or "")
+        def record(frame, *_):
+            called.add(frame.f_globals.get("__name__") or "")
 
+        with stage(self, name, depends, module, resumable) as cached:
             threading.setprofile(record)
             sys.setprofile(record)
             try:
-                return make(folder)
+                yield cached
             finally:
                 sys.setprofile(None)
                 threading.setprofile(None)
-                roots = [make.__module__, *(f"tempcons.{name}" for name in CODE_OF_INPUTS.get(stage, []))]
-                hashed = set().union(code_hash.IGNORED, LISTENERS, *map(code_hash._with_imports, roots))
-                unhashed.setdefault(stage, set()).update(n for n in called - hashed if n.startswith("tempcons."))
+        roots = [module, *(f"tempcons.{other}" for other in CODE_OF_INPUTS.get(name, []))]
+        hashed = set().union(code_hash.IGNORED, LISTENERS, {stage.__module__}, *map(code_hash._with_imports, roots))
+        unhashed.setdefault(name, set()).update(n for n in called - hashed if n.startswith("tempcons."))
 
-        return get(self, stage, depends, traced_make, resumable)
-
-    monkeypatch.setattr(Cache, "get", traced_get)
+    monkeypatch.setattr(Cache, "stage", traced_stage)
     run(settings, tmp_path)
     assert len(unhashed) > 8
     assert not (missing := [(stage, name) for stage, names in unhashed.items() for name in names]), str(missing)

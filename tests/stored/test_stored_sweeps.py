@@ -75,7 +75,6 @@ def test_a_report_is_written(sample, figure, tmp_path):
     assert figure in (folder / "report.html").read_text(encoding="utf-8")
 
 
-@pytest.mark.filterwarnings("ignore::DeprecationWarning")
 @pytest.mark.parametrize(
     ("run", "clip", "alpha", "lambda_r"),
     [

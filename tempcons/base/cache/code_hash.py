@@ -24,8 +24,8 @@ ROOT = Path(__file__).parents[3]
 # Modules that no result depends on: argument handling, messages and the cache itself.
 IGNORED = {
     PACKAGE,
-    *(f"{PACKAGE}.{name}" for name in ("base.cache", "errors", "base.runtime.events", "base.runtime.progress")),
-    *(f"{PACKAGE}.base.runtime.{name}" for name in ("reuse", "stage_log")),
+    *(f"{PACKAGE}.{name}" for name in ("base.cache", "errors")),
+    *(f"{PACKAGE}.base.runtime.{name}" for name in ("events", "progress", "stage_log")),
     *(f"{PACKAGE}.base.settings.{name}" for name in ("catalogue", "cli", "help")),
 }
 STANDARD_LIBRARY = os.path.dirname(os.__file__) + os.sep

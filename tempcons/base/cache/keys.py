@@ -60,7 +60,7 @@ def describe(value: Any) -> Any:
 
 def _hash_network(network: Any) -> str:
     """Hash the weights of a PyTorch module, and the class and the plain attributes of each of its submodules."""
-    layers = {name: [type(layer).__qualname__, _plain_attributes(layer)] for name, layer in network.named_modules()}
+    layers = {name: [repr(type(layer)), _plain_attributes(layer)] for name, layer in network.named_modules()}
     weights = dict(network.named_parameters()) | dict(network.named_buffers())
     return make_key("network", {"layers": layers, "weights": weights})
 

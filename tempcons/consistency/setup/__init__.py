@@ -1,5 +1,5 @@
 """Builds the method from what a user gives it.
 
-``method_settings`` reads the settings, for runs and for ``make_consistent`` alike. ``checks`` and ``plausibility`` look
-at a user's own generator and codes, and ``method`` runs the phases on them.
+``method_settings`` reads the settings, for runs and for ``make_consistent`` alike. ``checks`` looks at a user's own
+generator and codes, and ``method`` makes an edited video of them.
 """

@@ -54,7 +54,7 @@ def values_read(phases: Phases, phase: str) -> dict[str, Any]:
     conditions: dict[tuple[str, ...], Any] = {
         tuple(set(ONLY_PHASE1) - {"alpha", *STARTING}): "phase1" in trained and recipe.alpha,
         ("alpha",): "phase1" in trained,
-        ONLY_PHASE2: "phase2" in trained,
+        tuple(set(ONLY_PHASE2) - {"phase2"}): any(plan.phase == "phase2" and plan.steps != 0 for plan in plans),
         ("calm_lr_factor",): recipe.mapper_init == "calm",
         ("mapper_levels",): recipe.mapper == "levels",
         ("target_pixels",): recipe.lambda_target,

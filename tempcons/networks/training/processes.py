@@ -2,11 +2,9 @@
 
 import io
 import logging
-import pickle
 import warnings
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from functools import partial
 from multiprocessing import Pipe, get_all_start_methods, get_start_method, set_start_method
 from multiprocessing.connection import Connection
 from multiprocessing.reduction import ForkingPickler
@@ -87,7 +85,7 @@ class _Launcher(_MultiProcessingLauncher):
     _strategy: SpawnedDDP
 
     def launch(self, *args: Any, **kwargs: Any) -> Any:
-        with _tensors_by_value(), _starting_together():
+        with _tensors_by_value():
             return super().launch(*args, **kwargs)
 
     def get_extra_results(self, trainer: Trainer) -> dict[str, Any]:
@@ -110,34 +108,6 @@ class _Launcher(_MultiProcessingLauncher):
                 cause = TrainingProcessError(describe_error(cause))
             self._strategy.pipe.send(cause)
             raise
-
-
-@contextmanager
-def _starting_together() -> Iterator[None]:
-    """Let new processes import their modules at the same time, which takes each of them several seconds.
-
-    Python starts a process only when the previous one has read its arguments, and unpickling them imports Lightning.
-    """
-    start = torch.multiprocessing.start_processes
-    torch.multiprocessing.start_processes = lambda fn, args, **options: start(_PackedCall(fn, args), **options)  # type: ignore[assignment, misc]
-    try:
-        yield
-    finally:
-        torch.multiprocessing.start_processes = start
-
-
-class _PackedCall:
-    """A function with all arguments but its first. It is pickled as one block, which is read before it is unpacked."""
-
-    def __init__(self, function: Callable[..., None], arguments: Sequence[Any]) -> None:
-        self.call = partial(_call_with_rank, function, arguments)
-
-    def __reduce__(self) -> tuple[Any, tuple]:
-        return pickle.loads, (bytes(ForkingPickler.dumps(self.call)),)
-
-
-def _call_with_rank(function: Callable[..., None], arguments: Sequence[Any], rank: int) -> None:
-    function(rank, *arguments)
 
 
 @contextmanager

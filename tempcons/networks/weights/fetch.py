@@ -8,15 +8,14 @@ import subprocess
 import sys
 import tarfile
 import tempfile
-import venv
 import zipfile
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from contextvars import ContextVar
 from functools import cache
-from importlib.util import find_spec
 from pathlib import Path
 from urllib.parse import urlsplit
+from urllib.request import url2pathname
 
 from filelock import FileLock
 
@@ -199,12 +198,15 @@ def download(url: str, target: Path, item: Entry) -> None:
     end = "" if item.first_bytes is None else item.first_bytes - 1
     headers = {"Range": f"bytes={item.skip_bytes}-{end}", "Accept-Encoding": "identity"}
     HTTPDownloader(progressbar=sys.stderr.isatty(), headers=headers, timeout=TIMEOUT_S)(url, str(target), None)
+    with target.open("rb") as file:
+        if file.read(100).lstrip().lower().startswith((b"<!doctype html", b"<html")):
+            raise OSError("a web page came instead of the file; it may ask for a login, or report a quota")
 
 
 def find_package(requirement: str, folder: Path) -> str:
     """The address of the archive of a package, "NAME==VERSION", of which nothing is installed or run.
 
-    It is a page of the package index, or a wheel that pip has brought to ``folder``.
+    It is a file of the package index, or a wheel that pip has brought to ``folder``.
 
     Raises:
         OSError: pip can't get it.
@@ -213,34 +215,18 @@ def find_package(requirement: str, folder: Path) -> str:
     options = ["-vv", "--disable-pip-version-check", "--retries", "1", "--no-deps", "--only-binary", ":all:"]
     # The files in a wheel are wanted, whatever machine it is for.
     options += ["--python-version", "3.11", "--platform", "manylinux_2_28_x86_64"]
-    command = [*pip_command(folder / "pip"), "download", *options, "--dest", str(folder / "wheels"), requirement]
+    command = [sys.executable, "-m", "pip", "download", *options, "--dest", str(folder), requirement]
     index = os.environ.get("UV_DEFAULT_INDEX") or os.environ.get("UV_INDEX_URL")
     settings = ({"PIP_INDEX_URL": index} if index else {}) | os.environ
     done = subprocess.run(command, capture_output=True, text=True, env=settings)
     if done.returncode == 0:
-        return next((folder / "wheels").iterdir()).as_posix()
+        return next(folder.iterdir()).as_posix()
     file = re.sub("[-_]", "[-_]", requirement.replace("==", "-"))
     source = re.search(rf"Skipping link: .* (\S+/{file}\.(?:tar\.gz|zip))", done.stdout)
     if source:
-        return source[1]
+        return url2pathname(urlsplit(source[1]).path) if source[1].startswith("file:") else source[1]
     errors = re.findall("^ERROR: (.+)", done.stderr, re.MULTILINE) or done.stderr.splitlines() or ["no message"]
     raise OSError(f"pip can't download the package ({errors[-1]})")
-
-
-def pip_command(folder: Path) -> list[str]:
-    """What starts pip: the environment's own or, as those that uv makes have none, Python's in a new environment.
-
-    Raises:
-        OSError: Python came without pip.
-    """
-    if find_spec("pip"):
-        return [sys.executable, "-m", "pip"]
-    environment = venv.EnvBuilder(with_pip=True, symlinks=os.name != "nt")
-    try:
-        environment.create(folder)
-    except subprocess.CalledProcessError as error:
-        raise OSError("no pip here; install it, with: uv pip install pip") from error
-    return [environment.ensure_directories(folder).env_exe, "-m", "pip"]
 
 
 def extract(archive: Path, member: str) -> bytes:
@@ -248,10 +234,12 @@ def extract(archive: Path, member: str) -> bytes:
     if zipfile.is_zipfile(archive):
         with zipfile.ZipFile(archive) as opened:
             contents = [opened.read(name) for name in opened.namelist() if name.endswith(member)]
-    else:
+    elif tarfile.is_tarfile(archive):
         with tarfile.open(archive) as tar:
             files = [tar.extractfile(name) for name in tar.getnames() if name.endswith(member)]
             contents = [file.read() for file in files if file is not None]
+    else:
+        raise OSError("the archive is damaged")
     if not contents:
         raise OSError(f"no {member} in the archive")
     return contents[0]

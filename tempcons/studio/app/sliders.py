@@ -1,6 +1,5 @@
 """The generator's edits that the page offers: their titles, and the range of their strength."""
 
-from dataclasses import dataclass
 from functools import cache
 
 from tempcons.base.settings.catalogue import Catalogue
@@ -25,35 +24,18 @@ KNOWN = {
     "nada_pixar": ("Cartoon", 0.0, 1.0),
     "nada_sketch": ("Sketch", 0.0, 1.0),
 }
-OPPOSITES = {"older": "younger", "masculine": "feminine"}  # each pair shares a slider
 EDITORS = {f"tempcons.editing.editors.{kind.__name__}": kind for kind in (Direction, Mapper, Style, AdaptedGenerator)}
 
 
-@dataclass(frozen=True)
-class Slider:
-    """An edit with strengths from ``low`` on."""
-
-    plus: str  # the edit's name
-    minus: str  # the name of the opposite edit, which negative strengths mean; may be empty
-    low: float
-    is_style: bool
-
-
-def sliders(family: str) -> list[Slider]:
-    """List the edits that a family has without further settings, styles last."""
+def offered_edits(family: str) -> dict[str, bool]:
+    """List the edits that a family has without further settings, styles last, and say of each whether it is one."""
     is_style = {}
     for values in Catalogue().listing("edit").values():
         source = values.get(family) or {}
         if source.get("weights") and source.get(TARGET) in EDITORS:
             is_style[values["name"]] = EDITORS[source[TARGET]].domain == "out"
-    opposites = {plus: minus for plus, minus in OPPOSITES.items() if is_style.keys() >= {minus, plus}}
     order = [*KNOWN, *is_style]
-    result = []
-    for name in sorted(is_style.keys() - opposites.values(), key=lambda name: (is_style[name], order.index(name))):
-        minus = opposites.get(name, "")
-        low = -title_and_range(minus)[2] if minus else title_and_range(name)[1]
-        result.append(Slider(name, minus, low, is_style[name]))
-    return result
+    return {name: is_style[name] for name in sorted(is_style, key=lambda name: (is_style[name], order.index(name)))}
 
 
 @cache

@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from tempcons.studio.app.sliders import sliders, title_and_range
+from tempcons.studio.app.sliders import offered_edits, title_and_range
 from tempcons.studio.effects.table import DYES
 from tempcons.studio.filters.catalogue import ALIASES
 from tempcons.studio.sentences.parser import Request, parse_text
@@ -64,13 +64,12 @@ DEFAULT_SHADES = {"lipstick:red": "lipstick"}  # tiles whose name leaves out the
 def list_tiles(family: str) -> list[Tile]:
     """List all tiles in the page's order."""
     tiles = {tile.name: tile for tile in FILTER_TILES}
-    for slider in sliders(family):
-        for name in filter(None, (slider.minus, slider.plus)):
-            if (known := tiles.get(ALIASES.get(name, name))) is not None:
-                # Glasses stay a filter, because a run would fit a different pair.
-                tiles[known.name] = replace(known, has_run=known.group != "glasses")
-            else:
-                tiles[name] = _generator_tile(name, slider.is_style)
+    for name, is_style in offered_edits(family).items():
+        if (known := tiles.get(ALIASES.get(name, name))) is not None:
+            # Glasses stay a filter, because a run would fit a different pair.
+            tiles[known.name] = replace(known, has_run=known.group != "glasses")
+        else:
+            tiles[name] = _generator_tile(name, is_style)
     return list(tiles.values())
 
 

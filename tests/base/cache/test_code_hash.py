@@ -1,5 +1,6 @@
 """A changed line of a step, or of what it imports, makes the step anew."""
 
+import math
 import shutil
 
 import pytest
@@ -20,6 +21,7 @@ def package(tmp_path, monkeypatch):
     """A copy of the package, from which the code of steps is read."""
     copy = shutil.copytree(ROOT / "tempcons", tmp_path / "copy" / "tempcons")
     monkeypatch.setattr(step_code, "ROOT", copy.parent)
+    monkeypatch.setattr("tempcons.base.cache.loaded_code.STARTED_NS", math.inf)  # as if each run were a new process
     return copy
 
 
@@ -34,7 +36,7 @@ def test_a_step_runs_again_after_a_changed_line(package, tmp_path):
     def reused() -> bool:
         phases = phases_of(tiny_edited(), tiny_recipe(), tmp_path / "cache")
         phases.refine_codes()
-        return phases.context.cache.records[0]["reused"]
+        return phases.cache.records[0]["reused"]
 
     assert [reused(), reused()] == [False, True]
     change(package / LOSSES, '"""', '"""Another docstring. ')
@@ -53,7 +55,7 @@ def test_a_step_runs_again_after_a_changed_line(package, tmp_path):
         ("run/report/report.py", "editing.inversion.invert", False),
         (LOSSES, "editing.inversion.invert", False),
         ("errors.py", "editing.inversion.invert", False),
-        ("compositing/replacement/detail.py", "run.cached_phases", False),
+        ("compositing/replacement/detail.py", "consistency.driver", False),
     ],
 )
 def test_a_step_depends_on_what_it_imports(package, file, step, counts):

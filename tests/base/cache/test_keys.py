@@ -2,8 +2,6 @@
 
 import copy
 import importlib
-import re
-from collections import Counter
 from dataclasses import fields, replace
 from importlib import metadata
 from pathlib import Path
@@ -12,7 +10,7 @@ import numpy as np
 import pytest
 import torch
 from small_family import phases_of
-from tiny import FRAMES, ROOT, tiny_edited, tiny_generator, tiny_recipe
+from tiny import FRAMES, tiny_edited, tiny_generator, tiny_recipe
 
 from tempcons.base.cache import Cache, installation, make_key
 from tempcons.base.frames import Frames, store_frames
@@ -145,9 +143,6 @@ def test_the_code_of_a_users_stage_is_in_its_key(tmp_path, monkeypatch):
     assert answers == [1, 22]
 
 
-def test_no_two_classes_share_a_name():
-    """A network's key has the names of its layers' classes, without their modules."""
-    sources = [path.read_text("utf-8") for path in (ROOT / "tempcons").rglob("*.py") if path.parent.name != "compat"]
-    names = Counter(re.findall(r"^class (\w+)", "".join(sources), re.MULTILINE))
-    assert names
-    assert [name for name, count in names.items() if count > 1] == []
+def test_layers_of_one_name_from_two_modules_have_two_keys():
+    first, second = (type("Layer", (torch.nn.Module,), {"__module__": module})() for module in ("ours", "theirs"))
+    assert key(first) != key(second)

@@ -1,6 +1,7 @@
 """A hash belongs to the code that a process has loaded. Each case runs in processes of its own, without PyTorch."""
 
 import os
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -31,12 +32,12 @@ def value():
     from tempcons.base.cache import Cache
     print(Cache.info(Cache(pathlib.Path("cache")).get("stage", {}, sys.modules["own"].make))["value"])
 
-def edit(name, old, new):
+def edit(name, old, new, seconds=2):
     path = pathlib.Path(name)
     before, text = path.stat(), path.read_text()
     assert old in text
     path.write_text(text.replace(old, new))
-    os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))  # as if within one second, so that a .pyc looks valid
+    os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns + seconds * 10**9))  # with 0, a .pyc looks valid
 """
 SCALE_3 = "edit('other/helper.py', '2', '3')"
 
@@ -61,24 +62,19 @@ def run(tmp_path):
 
 
 def test_unchanged_code_has_one_hash_before_and_after_its_import_in_every_process(run):
-    comments = "edit('other/helper.py', 'A docstring.\"\"\"', 'Another one.\"\"\"  # and a comment')"
-    reload = "importlib.reload(sys.modules['helper'])"
-    keys = run("key()", "assert 'own' not in sys.modules", "import own", "key()", comments, "key()", reload, "key()")
+    keys = run("key()", "assert 'own' not in sys.modules", "import own", "key()")
+    run("edit('other/helper.py', 'A docstring.\"\"\"', 'Another one.\"\"\"  # and a comment')")
     keys += run("import own", "key()")
-    assert len(keys) == 5
+    assert len(keys) == 3
     assert len(set(keys)) == 1
 
 
-def test_a_helper_in_another_folder_counts_despite_its_stale_bytecode(run, tmp_path):
-    assert run("import tempcons, own", "value()") == ["2"]
-    assert list(tmp_path.glob("other/__pycache__/helper.*.pyc"))
-    assert run(SCALE_3, "import tempcons, own", "value()") == ["3"]
-
-
-def test_stale_bytecode_that_ran_before_tempcons_was_imported_is_not_shared(run):
-    run("import own", SCALE_3)
-    assert run("import own", "value()") == ["2"]
-    assert run("import own", "value()") == ["3"]
+@pytest.mark.parametrize("imports", ["tempcons, own", "own"])
+def test_the_result_of_stale_bytecode_is_not_shared(run, tmp_path, imports):
+    run("import own", "edit('other/helper.py', '2', '3', seconds=0)")
+    assert run(f"import {imports}", "value()") == ["2"]
+    shutil.rmtree(tmp_path / "other" / "__pycache__")
+    assert run(f"import {imports}", "value()") == ["3"]
 
 
 @pytest.mark.parametrize("imports", ["tempcons, own", "own"])
@@ -87,9 +83,9 @@ def test_a_module_that_is_edited_after_its_import_stores_nothing_under_the_new_k
     assert run("import tempcons, own", "value()") == ["3"]
 
 
-def test_the_old_code_keeps_its_hash_while_it_runs(run):
-    before, after = run("key()", "import own", SCALE_3, "key()")
-    assert before == after
+def test_code_that_is_edited_during_a_process_has_a_hash_that_no_other_process_has(run):
+    keys = run("key()", "import own", SCALE_3, "key()") + run("key()")
+    assert len(set(keys)) == 3
 
 
 def test_each_step_of_a_reload_gives_its_own_result(run):
@@ -110,7 +106,8 @@ def test_a_file_that_is_edited_and_imported_during_a_stage_leaves_no_result_unde
     (tmp_path / "lab/own.py").write_text(own, encoding="utf-8")
     change = "helper.during = lambda: edit('lab/late.py', '1', '5')"
     assert run("import tempcons, own, helper", change, "value()") == ["10"]
-    assert run("edit('lab/late.py', '5', '1')", "import tempcons, own", "value()") == ["2"]
+    run("edit('lab/late.py', '5', '1')")
+    assert run("import tempcons, own", "value()") == ["2"]
 
 
 def test_a_folder_that_the_module_adds_to_the_path_counts(run, tmp_path):

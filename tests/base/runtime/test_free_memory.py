@@ -1,7 +1,9 @@
 """The free memory is the least that the machine, a cgroup and ``ulimit -v`` leave."""
 
 import sys
+from unittest.mock import Mock
 
+import psutil
 import pytest
 
 from tempcons.base.runtime import free_memory
@@ -21,13 +23,12 @@ KB = 1024
     ],
 )
 def test_the_smallest_limit_counts(tmp_path, monkeypatch, files, address_space, free):
-    import resource
-
-    process = {"self/status": "VmSize:\t 300 kB\nVmRSS:\t 100 kB", "self/cgroup": "0::/job\n4:memory:/job"}
-    for name, text in (files | process | {"meminfo": "MemTotal: 2000 kB\nMemAvailable: 900 kB"}).items():
+    for name, text in (files | {"cgroup": "0::/job\n4:memory:/job"}).items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(f"{text}\n", encoding="utf-8")
-    monkeypatch.setattr(free_memory, "PROC", tmp_path)
+    monkeypatch.setattr(free_memory, "CGROUPS", tmp_path / "cgroup")
     monkeypatch.setattr(free_memory, "CGROUP_ROOT", tmp_path)
-    monkeypatch.setattr(resource, "getrlimit", lambda _: (address_space or resource.RLIM_INFINITY, None))
+    monkeypatch.setattr(psutil, "virtual_memory", lambda: Mock(available=900 * KB))
+    monkeypatch.setattr(psutil.Process, "memory_info", lambda _: Mock(vms=300 * KB, rss=100 * KB))
+    monkeypatch.setattr(psutil.Process, "rlimit", lambda *_: (address_space or psutil.RLIM_INFINITY, None))
     assert free_memory.free_memory() == free * KB

@@ -1,8 +1,5 @@
 """A user's classes and files: how they are found and checked, what they add to cache keys, and old spellings."""
 
-import importlib
-import sys
-
 import pytest
 import torch
 import yaml
@@ -14,8 +11,7 @@ from tiny import tiny_edited, tiny_recipe
 from tempcons.api import compose
 from tempcons.base.cache import make_key
 from tempcons.consistency.setup.checks import check_components
-from tempcons.editing.editors import Direction, Style
-from tempcons.editing.inversion.methods import PTI, Encoder, Joint, Projection
+from tempcons.editing.inversion.methods import PTI
 from tempcons.editing.load import load_edit
 from tempcons.errors import ConfigError
 from tempcons.networks.family import load_flow
@@ -112,7 +108,7 @@ def test_a_stack_may_stand_before_the_flags(lab, capsys):
     assert (shown["domain"]["name"], shown["phase2"]["steps"], shown["seed"]) == ("out", 80, 1)
 
 
-def test_an_own_editor_brings_its_domain_and_keeps_arguments_with_old_names(lab):
+def test_an_own_editor_brings_its_domain_and_its_arguments(lab):
     config = compose(lab, "edit=plain", "+edit.refine=3")
     assert (config.edit.name, config.edit.editor.refine, config.domain) == ("Plain", 3, "out")
     assert config.recipe.phase2.steps == compose("edit=nada_sketch").recipe.phase2.steps
@@ -152,8 +148,6 @@ def test_the_source_of_a_loss_is_in_the_key_of_its_phase_only(lab, tmp_path):
     assert heavier[0] == first[0]
     assert heavier[1] != first[1]
     edit("factor.py", "FACTOR = 2\n")
-    assert keys() == first, "the old code still runs"
-    importlib.reload(sys.modules["warped_l1"])
     assert keys()[0] == first[0]
     assert keys()[1] != first[1]
 
@@ -163,39 +157,3 @@ def test_a_family_that_extends_the_official_one_keeps_pivotal_tuning(lab, tmp_pa
     inversion = compose(lab, "family=mine", "inversion=pti", "inversion.pivotal.lr=0.5").inversion
     assert isinstance(inversion, PTI)
     assert inversion.pivotal.lr == 0.5
-
-
-OLD_FILES = {
-    "edit/smirk.yaml": "{name: smirk, rows: [1], mobile: {kind: direction, weights: smile, strength: 2}}",
-    "edit/ink.yaml": "{name: ink, description: a, mobile: {kind: generator, weights: nada_sketch}}",
-    "recipe/old.yaml": """
-        defaults: [paper]
-        recipe: old
-        alpha: {in: 0.1, out: 0.2, smirk: 0.3}
-        phase1: {lr: {in: 0.7}}
-        phase2: {epochs: {in: 9, out: 8, mesh: 7, mobile: 6}}""",
-    "inversion/old.yaml": "{name: optimization, projection: {steps: 7}}",
-    "family/old.yaml": """
-        defaults: [mobile]
-        flow: {kind: dis, weights: null}
-        second_flow: {kind: farneback}""",
-}
-
-
-def test_files_with_kinds_and_tables_still_work(lab, tmp_path):
-    write(tmp_path / "lab" / "conf", OLD_FILES)
-    smirk = compose(lab, "edit=smirk", "recipe=old", "inversion=old", "family=old")
-    assert smirk.edit.editor == Direction(weights="smile", rows=[1], strength=2)
-    assert smirk.edit.total_strength == 2
-    assert (smirk.recipe.alpha, smirk.recipe.phase1.lr, smirk.recipe.phase2.epochs) == (0.3, 0.7, 6)
-    assert isinstance(smirk.inversion, Projection)
-    assert smirk.inversion.projection.steps == 7
-    assert [load_flow(flow)[0].name[:3] for flow in smirk.family.flows] == ["dis", "dis", "far"]
-    ink = compose(lab, "edit=ink", "recipe=old")
-    assert ink.edit.editor == Style(weights="nada_sketch")
-    assert (ink.domain, ink.recipe.alpha, ink.recipe.phase1.lr) == ("out", 0.2, 0.005), "the rest is the paper's"
-
-
-def test_the_name_of_an_inversion_still_chooses_it():
-    assert compose("family=ffhq", "inversion=e4e", "inversion.name=restyle_psp").inversion == Encoder("restyle_psp")
-    assert isinstance(compose("inversion.name=joint").inversion, Joint)

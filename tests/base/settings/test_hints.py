@@ -34,7 +34,7 @@ def test_settings_are_printed(part, capsys):
     ("settings", "alpha"),
     [
         (["edit=eyeglasses", "recipe=paper"], "alpha: 0.12"),
-        (["edit=smile", "+alpha.smile=0.7"], "alpha: 0.7"),
+        (["edit=smile", "alpha=0.7"], "alpha: 0.7"),
         (["edit=direction", "recipe=paper"], "alpha: 0.04"),  # its file isn't named yet
     ],
 )

@@ -6,8 +6,7 @@ import pytest
 import torch
 from torch import Tensor
 
-from tempcons.compat.metrics import NanMean, WarpError, e_warp_lai2018, running_mean
-from tempcons.consistency.metrics.ewarp import OwnFlow, e_warp, mean_motion
+from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, e_warp, known_mean, mean_motion
 
 
 def still(batch: int = 1) -> tuple[Tensor, Tensor]:
@@ -49,7 +48,7 @@ def test_lai2018_averages_over_channels():
     b[:, 0] += 0.4
     flow, mask = still()
     torch.testing.assert_close(e_warp(a, b, flow, mask), torch.tensor([0.04]))
-    torch.testing.assert_close(e_warp_lai2018(a, b, flow, flow), torch.tensor([0.04 / 3]))
+    torch.testing.assert_close(SourceFlow(flow, flow).error(a, b), torch.tensor([0.04 / 3]))
 
 
 def test_pairs_without_a_visible_pixel_are_left_out():
@@ -57,26 +56,9 @@ def test_pairs_without_a_visible_pixel_are_left_out():
     b = noise(2, seed=1)
     flow, mask = still(2)
     mask[1] = 0
-    metric = WarpError()
-    assert running_mean(metric) is None
-    assert math.isnan(metric(a[1:], b[1:], flow[1:], mask[1:]))
-    assert running_mean(metric) is None
-    metric.update(a, b, flow, mask)
-    torch.testing.assert_close(metric.compute(), e_warp(a[:1], b[:1], flow[:1], mask[:1])[0])
-
-
-@pytest.mark.parametrize("measure", [e_warp, e_warp_lai2018])
-def test_mean_is_independent_of_batching(measure):
-    a = noise(4)
-    b = noise(4, seed=1)
-    flow, mask = still(4)
-    last = mask if measure is e_warp else flow
-    whole = NanMean(measure)
-    parts = NanMean(measure)
-    whole.update(a, b, flow, last)
-    for part in (slice(0, 1), slice(1, 4)):
-        parts.update(a[part], b[part], flow[part], last[part])
-    torch.testing.assert_close(whole.compute(), parts.compute())
+    errors = e_warp(a, b, flow, mask).tolist()
+    assert math.isnan(errors[1])
+    assert known_mean(errors) == errors[0]
 
 
 def test_motion_counts_only_visible_pixels():
@@ -84,9 +66,7 @@ def test_motion_counts_only_visible_pixels():
     flow[:, 0, :2], flow[:, 1, :2] = 3, 4
     assert mean_motion(flow, mask).item() == 2.5
     mask[:, :, 2:] = 0
-    metric = NanMean(mean_motion)
-    metric.update(flow, mask)
-    assert metric.compute() == 5
+    assert mean_motion(flow, mask).item() == 5
 
 
 def test_bad_input_is_refused():

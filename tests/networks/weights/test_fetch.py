@@ -158,9 +158,9 @@ def test_a_file_is_fetched_once(site, entries):
 @pytest.mark.parametrize(
     ("file", "fault", "words"),
     [
-        ("good", "breaks off", r"broke off after [\d,]+ of [\d,]+ bytes"),
+        ("good", "breaks off", "IncompleteRead"),
         ("half", "", "damaged"),
-        ("page", "", "a web page came instead of the file"),
+        ("page", "", "a web page"),
         ("page", "is called data", "a web page"),
         ("wrong", "", "holds stylegan2 for 16 px"),
         ("gone", "", "Not Found"),
@@ -175,23 +175,12 @@ def test_bad_answers_give_one_line_and_keep_nothing_bad(file, fault, words, host
     [_, line] = str(caught.value).splitlines()
     assert line.startswith("  g: 127.0.0.1: ")
     assert "weights fetch g=FILE" in line
-    kept = [p.name for p in item.path.parent.iterdir()]
-    assert kept == (["partial-g.pt"] if fault == "breaks off" else [])
+    assert not list(item.path.parent.iterdir())
     site.faults.clear()
     site.files[f"/{file}.pt"] = site.files["/good.pt"]
     fetch(["g"])
     assert item.path.read_bytes() == site.files["/good.pt"]
     assert [p.name for p in item.path.parent.iterdir()] == ["g.pt"]
-
-
-def test_a_broken_download_resumes(site, entries):
-    add(entries, "g", f"{site.address}/good.pt")
-    site.faults["/good.pt"] = "breaks off"
-    with pytest.raises(WeightsError):
-        fetch(["g"])
-    site.faults.clear()
-    fetch(["g"])
-    assert site.asked[-1] == f"/good.pt bytes={len(site.files['/good.pt']) // 2}-"
 
 
 def test_what_is_left_of_another_file_is_not_kept(site, entries):
@@ -207,7 +196,7 @@ def test_a_truncated_archive_leaves_no_file(site, entries, tmp_path):
         archive.writestr("g.pt", site.files["/good.pt"])
     whole = (tmp_path / "models.zip").read_bytes()
     item = add(entries, "g", "drive:models.zip#g.pt")
-    for sent, words in ((whole[:-2000], "not a gzip file|could not be opened"), (PAGE, "a web page")):
+    for sent, words in ((whole[:-2000], "archive is damaged"), (PAGE, "a web page")):
         site.files["/models.zip"] = sent
         with pytest.raises(WeightsError, match=words):
             fetch(["g"])
@@ -307,7 +296,7 @@ def test_files_of_one_package_share_its_download(entries, tmp_path, monkeypatch)
 
     def find_package(requirement, folder):
         asked.append(requirement)
-        return wheel.as_uri()
+        return str(wheel)
 
     monkeypatch.setattr("tempcons.networks.weights.fetch.find_package", find_package)
     items = [add(entries, name, "pip:parcel==1.0#data/clip.mp4", kind=None, sha256="594cfd26") for name in "ab"]
@@ -324,7 +313,6 @@ def test_a_whole_wheel_is_stored_unchanged(entries, tmp_path, monkeypatch):
 
 
 def test_a_source_package_is_read_and_not_run(entries, tmp_path, monkeypatch):
-    """Also where the environment has no pip, as uv makes them."""
     (tmp_path / "ball.ckpt").write_bytes(b"numbers")
     (tmp_path / "setup.py").write_text(f"open({str(tmp_path / 'ran')!r}, 'w')", encoding="utf-8")
     with tarfile.open(tmp_path / "ball_game-1.0.tar.gz", "w:gz") as archive:
@@ -332,7 +320,6 @@ def test_a_source_package_is_read_and_not_run(entries, tmp_path, monkeypatch):
             archive.add(tmp_path / name, f"ball_game-1.0/{name}")
     monkeypatch.setenv("PIP_NO_INDEX", "1")
     monkeypatch.setenv("PIP_FIND_LINKS", str(tmp_path))
-    monkeypatch.setattr("tempcons.networks.weights.fetch.find_spec", lambda name: None)
     item = add(entries, "ball", "pip:ball-game==1.0#ball.ckpt", kind=None, sha256="f3c7807d")
     fetch(["ball"])
     assert item.path.read_bytes() == b"numbers"
@@ -420,11 +407,3 @@ def test_of_alexnet_only_the_convolutions_are_kept(tmp_path, zipped):
     kept = load_file(path)
     assert kept.keys() == state.keys()
     assert all(torch.equal(kept[key], state[key]) for key in state)
-
-
-@pytest.mark.parametrize("grid", [[], ["experiment=table3"]])
-def test_a_renamed_setting_is_printed_once(capsys, grid):
-    assert command.needed_weights(["edit=glasses", "hardware=cpu", *grid])
-    lines = capsys.readouterr().err.splitlines()
-    assert "hardware=cpu is trainer=cpu now" in lines
-    assert len(lines) == len(set(lines))

@@ -11,11 +11,11 @@ from tempcons.networks.weights.stored import save_codes, save_generator, saved_c
 @torch.no_grad()
 @pytest.mark.parametrize("make", [tiny_generator, tiny_mobile])
 def test_a_generator_comes_back_as_it_was(make, tmp_path):
+    base = make(seed=2).requires_grad_(True).train()
     generator = make(seed=3)
-    save_generator(tmp_path / "generator.safetensors", generator.requires_grad_(True).train())
-    loaded = saved_generator(tmp_path / "generator.safetensors")
+    save_generator(tmp_path / "generator.safetensors", generator, base)
+    loaded = saved_generator(tmp_path / "generator.safetensors", base)
     assert type(loaded) is type(generator)
-    assert loaded.config == generator.config
     assert same_state(loaded, generator.state_dict())
     assert not loaded.training
     assert not any(parameter.requires_grad for parameter in loaded.parameters())

@@ -87,5 +87,5 @@ def test_a_text_is_a_surface_only_if_it_stays_on_the_skin():
 
 def test_edits_without_a_layer_setting_get_their_default_kind():
     assert plan("edit=eyeglasses", "edit.layer=null")[0][1] == "accessory"
-    assert plan("edit=beard", "edit.layer=null", "+edit.mobile.own_lips=true")[0][1] == "surface"
+    assert plan("edit=beard", "edit.layer=null", "+edit.mobile.is_surface=true")[0][1] == "surface"
     assert plan("edit=older", "stitch.region=head")[0][1] == "replacement"

@@ -162,7 +162,6 @@ def test_sweeps_of_earlier_releases_open_repeat_and_resume(run, release, tmp_pat
 
 
 @pytest.mark.skipif(not STORED.exists(), reason="needs the sweeps of earlier releases")
-@pytest.mark.filterwarnings("ignore::DeprecationWarning")
 def test_a_job_whose_components_have_moved_is_repeated_without_consent(run):
     job = min((STORED / "604e33f" / "sweep").glob("*/config")).parent
     [again] = run("repeat", str(job))
@@ -227,14 +226,6 @@ def test_a_stored_run_keeps_its_updates_of_raft(run, tmp_path, settings, former,
     OmegaConf.save(saved, path)
     [repeated] = run("repeat", "old")
     assert repeated.family.flow.network.values["updates"] == former
-
-
-def test_the_grid_of_an_experiment_may_have_old_names(run, tmp_path):
-    (tmp_path / "own" / "experiment").mkdir(parents=True)
-    grid = "hydra: {sweeper: {params: {phase2.steps.in: '3,4', family.flow.kind: dis}}}"
-    (tmp_path / "own" / "experiment" / "old.yaml").write_text(grid, encoding="utf-8")
-    jobs = run("-m", "--config-dir=own", "experiment=old")
-    assert [(job.recipe.phase2.steps, job.family.flow.weights) for job in jobs] == [(3, ""), (4, "")]
 
 
 def test_a_run_from_python_with_an_own_editor_is_repeated_with_consent(run, tmp_path, capsys):

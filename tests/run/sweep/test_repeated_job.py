@@ -30,7 +30,7 @@ def sweep(tmp_path_factory) -> Iterator[list[str]]:
             *("-m", "sweep.name=s", f"clip.path={clip}", f"align.landmarks_path={points}", "edit=smile"),
             *("phase=both", "inversion=encoder", "trainer=cpu", f"output.cache={folder}/cache"),
             *("phase1.epochs=2", "phase1.steps=2", "phase2.epochs=3", "phase2.steps=2"),
-            "residual_motion=0",
+            "residual_motion=false",
         ]
 
 

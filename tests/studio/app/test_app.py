@@ -12,7 +12,7 @@ from tiny import ROOT
 from tempcons.studio.app.export import span_arguments
 from tempcons.studio.app.finished import Results
 from tempcons.studio.app.library import Choice, Library, parse_person
-from tempcons.studio.app.sliders import sliders
+from tempcons.studio.app.sliders import offered_edits, title_and_range
 from tempcons.studio.app.tiles import list_tiles, tiles_for_text
 from tempcons.video.span import Span
 
@@ -20,19 +20,17 @@ pytestmark = pytest.mark.slow
 
 
 def test_every_edit_without_further_settings_has_a_slider():
-    by_name = {slider.plus: slider for slider in sliders("mobile")}
-    assert by_name.keys() >= {"smile", "beard", "eyeglasses", "sunglasses", "angry", "surprised", "nada_sketch"}
-    assert by_name["older"].minus == "younger"
-    assert by_name["older"].low < 0
-    assert "younger" not in by_name
-    assert {name for name, slider in by_name.items() if slider.is_style} >= {"nada_pixar", "nada_sketch"}
-    assert by_name["eyeglasses"].low == by_name["beard"].low == 0, "nobody takes off what isn't there"
+    is_style = offered_edits("mobile")
+    assert is_style.keys() >= {"smile", "beard", "eyeglasses", "sunglasses", "angry", "surprised", "nada_sketch"}
+    assert is_style.keys() >= {"younger", "older"}
+    assert {name for name in is_style if is_style[name]} >= {"nada_pixar", "nada_sketch"}
+    assert title_and_range("eyeglasses")[1] == title_and_range("beard")[1] == 0, "nobody takes off what isn't there"
 
 
 def test_a_new_edit_gets_a_tile(tmp_path, monkeypatch):
     (tmp_path / "edit").mkdir()
     (tmp_path / "edit" / "wink.yaml").write_text(
-        "name: wink\nmobile: {kind: direction, weights: x}\n", encoding="utf-8"
+        "name: wink\nmobile: {_target_: tempcons.editing.editors.Direction, weights: x}\n", encoding="utf-8"
     )
     monkeypatch.setattr("tempcons.base.settings.catalogue.CONF", tmp_path)
     tile = list_tiles("mobile")[-1]

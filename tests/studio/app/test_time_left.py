@@ -1,16 +1,14 @@
 """The time left of a job, estimated from its events."""
 
-import logging
 import re
-import time
 from collections.abc import Sequence
 from dataclasses import replace
 
 import numpy as np
 import pytest
 
-from tempcons.base.runtime.events import Event, LoopProgress, StageFinished, StageReused, StageStarted, emit
-from tempcons.studio.app.time_left import Estimate, Stage, equivalent_frames, log_time_left, run_stages
+from tempcons.base.runtime.events import Event, LoopProgress, StageFinished, StageReused, StageStarted
+from tempcons.studio.app.time_left import Estimate, Stage, equivalent_frames, run_stages
 
 STAGES = [Stage(name, name, 600) for name in "abc"]
 COSTS_S = {"clip": 2, "faces": 7, "geometry": 1, "align": 1, "rough_codes": 28, "codes": 27, "invert": 34}
@@ -88,42 +86,22 @@ def test_reused_and_skipped_stages_do_not_count():
 
 
 @pytest.mark.parametrize(
-    ("layers", "label"), [([1], "Writing the video"), ([2], "Editing the face"), ([1, 1], "Finding the face")]
+    ("layers", "finished", "label"),
+    [
+        ([1], "stitch", "Writing the video"),
+        ([2], "phase2", "Looking for flicker"),
+        ([1, 1], "reconstruction", "Finding the face"),
+    ],
 )
-def test_layers_and_people_follow_each_other(layers, label):
+def test_layers_and_people_follow_each_other(layers, finished, label):
     estimate = Estimate(run_stages(layers), 72, {})
-    for event in stage("stitch", 0, 1):
+    for event in stage(finished, 0, 1):
         estimate.observe(event)
     assert estimate.update(1).step == label
 
 
 def test_a_photo_has_no_stages_of_a_video():
     assert not [stage for stage in run_stages([1], is_photo=True) if re.search("video|flicker", stage.label)]
-
-
-def logged_minutes(caplog, file, is_typical=True, stage_s=600):
-    caplog.clear()
-    with caplog.at_level(logging.INFO), log_time_left(STAGES, 72, file, is_typical):
-        for index, name in enumerate("abc"):
-            for event in stage(name, time.time() + index * stage_s, time.time() + (index + 1) * stage_s):
-                emit(event)
-    return [int(minutes) for minutes in re.findall(r"about (\d+) minutes", caplog.text)]
-
-
-def test_time_left_is_logged_at_the_start_and_falls(tmp_path, caplog):
-    assert logged_minutes(caplog, tmp_path / "seconds.json") == [30, 20, 10]
-
-
-def test_an_untypical_run_logs_its_time_once_one_like_it_was_timed(tmp_path, caplog):
-    assert logged_minutes(caplog, tmp_path / "seconds.json", False, 120) == []
-    assert logged_minutes(caplog, tmp_path / "seconds.json", False, 120) == [6, 4, 2]
-
-
-def test_a_stopped_run_saves_no_durations(tmp_path):
-    with pytest.raises(KeyboardInterrupt), log_time_left(STAGES, 72, tmp_path / "seconds.json", True):
-        emit(StageFinished("a"))
-        raise KeyboardInterrupt
-    assert not (tmp_path / "seconds.json").exists()
 
 
 def test_larger_frames_count_more_and_smaller_ones_like_the_demos() -> None:

@@ -15,7 +15,7 @@ from tempcons.faces.tracking.tracker import PersonChoice, Tracker
 from tempcons.networks.weights import registry
 from tempcons.studio.effects.colours import find_colour, parse_colour
 from tempcons.studio.effects.layers.hair_colour import HairColour
-from tempcons.studio.effects.layers.hair_mask import HairCrop
+from tempcons.studio.effects.layers.hair_mask import HairCrop, _reconstruct
 from tempcons.studio.effects.layers.strands import straightness
 from tempcons.studio.effects.layers.tan import Tan
 from tempcons.video.buffer import RgbBuffer
@@ -137,3 +137,13 @@ def test_the_guided_filter_moves_a_mask_onto_an_edge():
 def test_red_hair_is_not_the_red_of_lipstick():
     assert np.abs(parse_colour("red", "hair") - parse_colour("red", "lipstick")).max() > 0.1
     assert find_colour("curly", "hair") is None
+
+
+def test_a_loose_lock_is_followed_from_the_hair_and_a_separate_one_is_not():
+    locks = np.zeros((9, 20), np.float32)
+    locks[2, :12] = locks[6, :12] = 1
+    seeds = np.zeros_like(locks)
+    seeds[2, 0] = 1
+    kept = _reconstruct(seeds, locks)
+    assert kept[2, :12].min() == 1
+    assert kept.sum() == 12

@@ -146,9 +146,10 @@ def _reconstruct(seeds: np.ndarray, mask: np.ndarray) -> np.ndarray:
     mask = cv2.convertScaleAbs(mask, alpha=255)
     square = np.ones((3, 3), np.uint8)
     for _ in range(REACH):
-        seeds = np.minimum(cv2.dilate(seeds, square), mask)
-        if np.array_equal(seeds, seeds):
+        dilated = np.minimum(cv2.dilate(seeds, square), mask)
+        if np.array_equal(seeds, dilated):
             break
+        seeds = dilated
     return seeds * np.float32(1 / 255)
 
 
