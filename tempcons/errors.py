@@ -99,8 +99,8 @@ def first_cause(error: BaseException) -> BaseException:
 
 
 def describe_error(error: BaseException) -> str:
-    """Return an error's message. Unless the error is one of ours, its type comes first."""
-    return str(error) if isinstance(error, TempconsError) else f"{type(error).__name__}: {error}"
+    """Return an error's message. Unless the error is one of ours, it takes one line, and its type comes first."""
+    return str(error) if isinstance(error, TempconsError) else " ".join(f"{type(error).__name__}: {error}".split())
 
 
 def near_names(name: str, known: Iterable[str]) -> str:

@@ -10,24 +10,22 @@ stage fails.
 
 import json
 import os
-import platform
 import shlex
 import time
 import traceback
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import redirect_stdout
-from importlib.metadata import version
 from io import StringIO
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from tempcons import __version__, api
+from tempcons import api
+from tempcons.base.runtime.machine import environment
 from tempcons.commands import new_parser
 from tempcons.errors import TempconsError
 
 FRAMES = 4
-PACKAGES = ("torch", "torchvision", "pytorch-lightning", "hydra-core", "numpy", "kornia", "av", "wandb")
 VARIABLES = ("CUDA_VISIBLE_DEVICES", "TEMPCONS_GPUS", "OMP_NUM_THREADS", "SLURM_JOB_ID")
 LENGTHS = ("steps", "steps_after", "epochs")  # settings that set the length of a fit
 
@@ -80,16 +78,16 @@ def one_step(settings: Mapping[str, Any], prefix: str = "") -> Iterator[str]:
 
 def describe_machine() -> list[str]:
     """Describe the package versions, the CPU and the GPUs, one line each."""
-    import cv2
     import torch
 
     from tempcons.networks.training.gpu import describe_gpus
 
-    packages = ", ".join(f"{name} {version(name)}" for name in PACKAGES)
+    machine = environment()
+    packages = ", ".join(f"{name} {version}" for name, version in machine["packages"].items())
     variables = " ".join(f"{name}={os.environ[name]}" for name in VARIABLES if name in os.environ)
     return [
-        f"tempcons {__version__}, Python {platform.python_version()}, {platform.platform()}",
-        f"{packages}, OpenCV {cv2.__version__}",
+        f"tempcons {machine['tempcons']}, Python {machine['python']}, {machine['machine']}",
+        packages,
         f"CPU: {os.cpu_count()} cores, {torch.backends.cpu.get_cpu_capability()}",
         *describe_gpus(),
         *([f"environment: {variables}"] if variables else []),

@@ -96,16 +96,14 @@ class AnchorPairDataModule(pl.LightningDataModule):
     def train_dataloader(self) -> DataLoader:
         world_size = self.trainer.world_size if self.trainer else 1
         rank = self.trainer.global_rank if self.trainer else 0
-        sampler = PassSampler(self.dataset, world_size, rank, self.seed, self.passes)
-        if self.rarity is not None and len(self.dataset):
-            weights = self.rarity[[frame for _, frame in self.dataset.pairs]]
-            sampler = RaritySampler(
-                self.dataset, world_size, rank, self.seed, weights, self.pairs_per_step, self.passes
-            )
+        weights = None if self.rarity is None else self.rarity[[frame for _, frame in self.dataset.pairs]]
+        sampler = PairSampler(self.dataset, world_size, rank, self.seed, weights, self.pairs_per_step, self.passes)
+        if self.resumed_at is not None:
+            sampler.resume(*self.resumed_at)
         return DataLoader(
             self.dataset,
             batch_size=self.pairs_per_step,
-            sampler=sampler if self.resumed_at is None else ResumedSampler(sampler, *self.resumed_at),
+            sampler=sampler,
             num_workers=self.workers,
             collate_fn=collate_by_value if self.workers else None,
             pin_memory=self.trainer is not None and self.trainer.strategy.root_device.type == "cuda",
@@ -173,61 +171,50 @@ class PairDataset(Dataset):
         return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images}
 
 
-class PassSampler(DistributedSampler):
-    """Gives a device its part of the pairs ``passes`` times in each epoch, shuffled anew each time."""
+class PairSampler(DistributedSampler):
+    """Gives a device its part of the N pairs ``passes`` times in each epoch, shuffled anew each time.
 
-    def __init__(self, dataset: Dataset, world_size: int, rank: int, seed: int, passes: int = 1) -> None:
+    With ``weights`` (N,), a step whose patch lies at the centre samples its ``batch`` pairs by these instead.
+    """
+
+    def __init__(
+        self, dataset: Dataset, world_size: int, rank: int, seed: int, weights: Tensor | None, batch: int, passes: int
+    ) -> None:
         super().__init__(dataset, world_size, rank, seed=seed)
+        self.cumulative = None if weights is None else weights.double().cumsum(0) / weights.double().sum()
+        self.batch = batch
         self.passes = passes
+        self.done: dict[int, int] = {}
+
+    def resume(self, epoch: int, done: int) -> None:
+        """Continue an epoch of which ``done`` samples were trained on before an interruption."""
+        self.done = {epoch: done}
+        self.set_epoch(epoch)  # a loader's workers begin before Lightning sets it
 
     def __len__(self) -> int:
         return self.passes * self.num_samples
 
     def __iter__(self) -> Iterator[int]:
+        order = self._shuffled() if self.cumulative is None else self._weighted(self.cumulative)
+        yield from islice(order, self.done.get(self.epoch, 0), None)
+
+    def _shuffled(self) -> Iterator[int]:
         one_pass: DistributedSampler = DistributedSampler(self.dataset, self.num_replicas, self.rank, seed=self.seed)
         first = self.epoch * self.passes
         for number in range(first, first + self.passes):
             one_pass.set_epoch(number)
             yield from one_pass
 
-
-class RaritySampler(PassSampler):
-    """Shuffles the N pairs. A step whose patch lies at the centre samples its pair by ``weights`` (N,) instead."""
-
-    def __init__(
-        self, dataset: Dataset, world_size: int, rank: int, seed: int, weights: Tensor, batch: int, passes: int = 1
-    ) -> None:
-        super().__init__(dataset, world_size, rank, seed, passes)
-        self.cumulative = weights.double().cumsum(0) / weights.double().sum()
-        self.batch = batch
-
-    def __iter__(self) -> Iterator[int]:
+    def _weighted(self, cumulative: Tensor) -> Iterator[int]:
         random = torch.Generator().manual_seed(hash((self.seed, self.epoch, self.rank)) % 2**63)
         fraction = torch.rand((), generator=random).item()
-        for position, index in enumerate(super().__iter__()):
+        for position, index in enumerate(self._shuffled()):
             step = position // self.batch
             if is_centre_step(step * self.num_replicas + self.rank):
                 fraction = (fraction + GOLDEN_RATIO) % 1  # random samples could miss a rare kind of frame
-                yield min(int(torch.searchsorted(self.cumulative, fraction)), len(self.cumulative) - 1)
+                yield min(int(torch.searchsorted(cumulative, fraction)), len(cumulative) - 1)
             else:
                 yield index
-
-
-class ResumedSampler(DistributedSampler):
-    """Continues another sampler in an ``epoch`` of which ``done`` samples were trained on before an interruption."""
-
-    def __init__(self, sampler: DistributedSampler, epoch: int, done: int) -> None:
-        super().__init__(sampler.dataset, sampler.num_replicas, sampler.rank)
-        self.sampler = sampler
-        self.done = {epoch: done}
-        self.set_epoch(epoch)  # a loader's workers begin before Lightning sets it
-
-    def __len__(self) -> int:
-        return len(self.sampler)
-
-    def __iter__(self) -> Iterator[int]:
-        self.sampler.set_epoch(self.epoch)
-        yield from islice(self.sampler, self.done.get(self.epoch, 0), None)
 
 
 def stack_pair(values: Tensor) -> Tensor:

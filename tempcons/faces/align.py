@@ -20,7 +20,6 @@ from tempcons.faces.settings import AlignConfig
 from tempcons.faces.steady import smooth, steady_quads
 from tempcons.faces.template import FIVE_POINTS
 from tempcons.faces.tracking.survey import survey_clip
-from tempcons.networks.context import Context
 from tempcons.video.clip_frames import Clip
 from tempcons.video.cuts import find_cuts
 
@@ -29,11 +28,6 @@ log = logging.getLogger(__name__)
 MAX_OUTSIDE_FRACTION = 0.35  # a larger fraction of the crop outside the frame causes a warning
 MIN_FRAMES = 2
 SMALL_CROP_PX = 64  # a crop with a smaller side, in source pixels, causes a warning
-
-
-def align(clip: Clip, config: AlignConfig, context: Context) -> Aligned:
-    """Track and crop the face in all frames. Raises as :func:`track_face` does."""
-    return store_crops(track_face(clip, config, context.family.size, context.cache).aligned, context.cache)
 
 
 def track_face(

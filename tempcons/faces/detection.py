@@ -14,7 +14,7 @@ import cv2
 import numpy as np
 
 from tempcons.faces.crop import rot90
-from tempcons.networks.weights.lite import load_lite
+from tempcons.networks.lite import load_lite
 from tempcons.video.buffer import FrameBuffer, Window, full_window
 
 WEIGHTS = "face-detector"

@@ -9,7 +9,7 @@ import numpy as np
 
 from tempcons.faces import mesh
 from tempcons.faces.template import load_template
-from tempcons.networks.weights.lite import load_lite
+from tempcons.networks.lite import load_lite
 
 WEIGHTS = "eye-landmarks"
 INPUT_PX = 64

@@ -12,8 +12,7 @@ import cv2
 import numpy as np
 
 from tempcons.faces.crop import sample_affine, square_window, transform
-from tempcons.networks.lite import LiteNetwork
-from tempcons.networks.weights.lite import load_lite
+from tempcons.networks.lite import LiteNetwork, load_lite
 
 WEIGHTS = "face-mesh"
 POINTS = 468

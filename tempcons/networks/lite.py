@@ -4,10 +4,14 @@ import os
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache
+from pathlib import Path
 from threading import Lock
 
 import numpy as np
 from ai_edge_litert.interpreter import Interpreter
+
+from tempcons.networks.weights import registry
 
 
 class LiteNetwork:
@@ -27,6 +31,21 @@ class LiteNetwork:
             self._interpreter.set_tensor(self._input, image[None])
             self._interpreter.invoke()
             return [self._interpreter.get_tensor(index)[0] for index in self._outputs]
+
+
+def load_lite(name: str) -> LiteNetwork:
+    """The network of an entry of the manifest, loaded once.
+
+    Raises:
+        WeightsError: its file is missing or damaged.
+    """
+    return _load(name, registry.require_file(name))
+
+
+@cache
+def _load(name: str, path: Path) -> LiteNetwork:
+    registry.verify(registry.entry(name), path)
+    return LiteNetwork(path.read_bytes())
 
 
 _stderr_lock = Lock()

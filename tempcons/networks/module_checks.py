@@ -8,7 +8,7 @@ from typing import Any
 import torch
 from torch import Tensor, nn
 
-from tempcons.errors import ConfigError
+from tempcons.errors import ConfigError, describe_error
 
 MAX_OVERSHOOT = 10.0  # images beyond this are on another scale; StyleGAN's leave [-1, 1] too, but not as far
 # Two renderings count as equal up to this root mean square difference, which is half of an 8-bit level. Rounding in
@@ -78,7 +78,7 @@ def check_picklable(module: nn.Module) -> None:
     try:
         _StructurePickler(io.BytesIO()).dump(module)
     except Exception as error:
-        finding = f"the generator can't be sent to other processes: {one_line(error).partition('. ')[0]}"
+        finding = f"the generator can't be sent to other processes: {describe_error(error).partition('. ')[0]}"
         remedy = (
             "set trainer.devices=1, or define its classes in a file, "
             "and remove its parametrizations with torch.nn.utils.parametrize.remove_parametrizations"
@@ -101,7 +101,7 @@ def _render(module: nn.Module, codes: Tensor) -> Tensor:
     try:
         images = images_of(module(codes))
     except Exception as error:
-        raise ConfigError("generator", f"{name} fails on codes {shape}: {one_line(error)}", CONTRACT) from error
+        raise ConfigError("generator", f"{name} fails on codes {shape}: {describe_error(error)}", CONTRACT) from error
     if not isinstance(images, Tensor) or images.ndim != 4 or images.shape[:2] != (len(codes), 3):
         # The first item of a tuple isn't taken, as rosinality's generator would then silently read W+ codes as z.
         remedy = CONTRACT if isinstance(images, Tensor) else WRAPPER
@@ -124,8 +124,3 @@ def _graph_leaves(result: Tensor) -> set[Tensor]:
 def describe(value: object) -> str:
     """Return the shape of a tensor, or the type of anything else."""
     return str(tuple(value.shape)) if isinstance(value, Tensor) else f"a {type(value).__name__}"
-
-
-def one_line(error: Exception) -> str:
-    """Return an exception's type and message in one line."""
-    return " ".join(f"{type(error).__name__}: {error}".split())

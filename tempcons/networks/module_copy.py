@@ -7,8 +7,7 @@ import torch
 from torch import Tensor, nn
 from torch.utils._pytree import tree_leaves
 
-from tempcons.errors import InputError
-from tempcons.networks.module_checks import one_line
+from tempcons.errors import InputError, describe_error
 
 # The attributes in which the results of torch.compile keep the module or the function that they wrap.
 COMPILED_MODULE, COMPILED_FUNCTION = "_orig_mod", "_torchdynamo_orig_callable"
@@ -31,7 +30,7 @@ def copy_of(generator: nn.Module) -> nn.Module:
         with torch.no_grad():  # else TorchScript's copied weights would pass their gradients to the original
             module = copy.deepcopy(generator, copies)
     except (TypeError, RuntimeError) as error:
-        finding = f"{type(generator).__name__} can't be copied: {one_line(error)}"
+        finding = f"{type(generator).__name__} can't be copied: {describe_error(error)}"
         raise InputError("generator", finding, "pass a module that copy.deepcopy accepts") from error
     for weight, original in zip(module.parameters(), generator.parameters(), strict=True):
         weight.requires_grad_(original.requires_grad)

@@ -11,9 +11,9 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 from torch.utils.checkpoint import checkpoint, set_checkpoint_early_stop
 
-from tempcons.errors import ConfigError
+from tempcons.errors import ConfigError, describe_error
 from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, Noise, Sampler
-from tempcons.networks.module_checks import checked_gradients, checked_size, describe, images_of, one_line
+from tempcons.networks.module_checks import checked_gradients, checked_size, describe, images_of
 from tempcons.networks.module_copy import copy_of
 
 # LPIPS and the flow need a side of MIN_SIZE px, and the grid of patches needs a multiple of SIZE_STEP px.
@@ -130,7 +130,7 @@ class ModuleGenerator(ImageGenerator):
             except Exception as error:
                 if place == device:
                     hint = "it must accept a count and a torch.Generator"
-                    raise ConfigError("generator", f"sample_codes fails: {one_line(error)}", hint) from error
+                    raise ConfigError("generator", f"sample_codes fails: {describe_error(error)}", hint) from error
         if not isinstance(codes, Tensor) or codes.shape != shape:
             raise ConfigError("generator", f"sample_codes gave {describe(codes)}", f"return a tensor of shape {shape}")
         return codes.float().cpu()

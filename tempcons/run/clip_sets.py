@@ -9,9 +9,8 @@ from hydra.core.override_parser.types import Glob
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.settings.argument import setting_name
-from tempcons.base.settings.help import program
 from tempcons.base.settings.hydra_internals import parse_overrides
-from tempcons.base.settings.quoting import CLIP, GLOB, is_parsable
+from tempcons.base.settings.quoting import CLIP, GLOB, is_parsable, program
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import DRY_RUN
 from tempcons.video.clip import DEMO

@@ -9,14 +9,12 @@ from pathlib import Path
 from tempcons.base.cache.usage import RUNS
 from tempcons.base.runtime.run_files import is_run_folder
 from tempcons.base.settings.saved_run import SWEEP_FILE
-from tempcons.errors import InputError
+from tempcons.errors import InputError, first_few
 from tempcons.video.images import IMAGE_SUFFIXES, holds_frames, image_paths, is_video_file, videos_and_subfolders
 from tempcons.video.limits import MAX_FOLDER_DEPTH, MAX_FOLDER_FILES
 from tempcons.video.read import open_video
 
 log = logging.getLogger(__name__)
-
-NAMED_PATHS = 3  # how many paths a warning names
 
 
 @dataclass
@@ -129,8 +127,5 @@ def _is_edited_video(path: Path) -> bool:
 
 
 def _warn(paths: Sequence[Path], what: str) -> None:
-    names = list(dict.fromkeys(map(str, paths)))
-    if len(names) > NAMED_PATHS:
-        names[NAMED_PATHS:] = [f"and {len(names) - NAMED_PATHS} more"]
-    if names:
-        log.warning("clip: left out %s: %s", what, ", ".join(names))
+    if names := list(dict.fromkeys(map(str, paths))):
+        log.warning("clip: left out %s: %s", what, first_few(names, 3))

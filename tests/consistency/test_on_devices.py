@@ -17,7 +17,7 @@ from tempcons import compose, pretrained_raft
 from tempcons.consistency.additions.patches import CENTRE_EVERY
 from tempcons.consistency.driver import Phases
 from tempcons.consistency.metrics.evaluate import Evaluator
-from tempcons.consistency.pairs import RaritySampler
+from tempcons.consistency.pairs import PairSampler
 from tempcons.networks.flow import DISFlow, FarnebackFlow
 from tempcons.networks.training.processes import SpawnedDDP
 
@@ -112,7 +112,7 @@ def test_each_device_samples_its_own_codes_and_patches():
 
 def test_rare_frames_meet_the_patches_at_the_centre_on_every_device():
     weights = torch.eye(1, 60)[0] + 1e-9
-    by_rank = [list(RaritySampler(range(60), 2, rank, 0, weights, 1)) for rank in (0, 1)]
+    by_rank = [list(PairSampler(range(60), 2, rank, 0, weights, 1, 1)) for rank in (0, 1)]
     in_turns = [index for step in zip(*by_rank, strict=True) for index in step]
     assert set(in_turns[CENTRE_EVERY - 1 :: CENTRE_EVERY]) == {0}
 

@@ -16,7 +16,7 @@ from tiny_family import quad_from_landmarks
 from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames
 from tempcons.errors import ConfigError, InputError
-from tempcons.faces.align import align, id_ranges, track_face
+from tempcons.faces.align import id_ranges, store_crops, track_face
 from tempcons.faces.aligned import Aligned
 from tempcons.faces.crop import source_to_crop, transform
 from tempcons.networks.context import Context
@@ -31,6 +31,10 @@ MOVING = FACE + np.arange(30)[:, None, None] * [0.5, 0.25]
 NOWHERE = np.full((5, 2), np.nan)
 
 Run = Callable[..., Aligned]
+
+
+def align(clip, config, context):
+    return store_crops(track_face(clip, config, context.family.size, context.cache).aligned, context.cache)
 
 
 def make_clip(total: int = 10, first: int = 0, dark: int = 0) -> Clip:

@@ -25,9 +25,8 @@ from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 from tempcons.networks.family import load_own_encoder
 from tempcons.networks.head_parser_lite import SIZE
-from tempcons.networks.lite import LiteNetwork
+from tempcons.networks.lite import LiteNetwork, load_lite
 from tempcons.networks.weights.assets import load_asset
-from tempcons.networks.weights.lite import load_lite
 from tempcons.studio.effects.layers.scalp import SKULL
 
 TEACHER_PX = 512  # side of the hair network's input

@@ -26,7 +26,7 @@ IGNORED = {
     PACKAGE,
     *(f"{PACKAGE}.{name}" for name in ("base.cache", "errors")),
     *(f"{PACKAGE}.base.runtime.{name}" for name in ("events", "progress", "stage_log")),
-    *(f"{PACKAGE}.base.settings.{name}" for name in ("catalogue", "cli", "help")),
+    *(f"{PACKAGE}.base.settings.{name}" for name in ("catalogue", "cli")),
 }
 STANDARD_LIBRARY = os.path.dirname(os.__file__) + os.sep
 INSTALL_FOLDERS = {"site-packages", "dist-packages"}

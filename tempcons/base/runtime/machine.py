@@ -10,7 +10,17 @@ from typing import Any
 
 from tempcons import __version__
 
-PACKAGES = ("torch", "pytorch-lightning", "hydra-core", "kornia", "opencv-python-headless", "av", "wandb")
+PACKAGES = (
+    "torch",
+    "torchvision",
+    "pytorch-lightning",
+    "hydra-core",
+    "numpy",
+    "kornia",
+    "opencv-python-headless",
+    "av",
+    "wandb",
+)
 NO_GPUS = ("", "-1", "NoDevFiles")  # values of CUDA_VISIBLE_DEVICES that hide all GPUs; Slurm sets the last
 
 

@@ -4,6 +4,7 @@ import glob
 import os
 import re
 import shlex
+import sys
 from typing import Any
 
 from hydra.core.override_parser.overrides_parser import OverridesParser
@@ -64,6 +65,11 @@ def quote_argument(argument: str, is_sweep: bool = False) -> str:
 def for_shell(name: str, value: str) -> str:
     """Format ``NAME=VALUE`` quoted for both Hydra and the shell, so that a user can paste it."""
     return shlex.quote(f"{name}={quoted(value)}")
+
+
+def program() -> str:
+    """Return the command that the user called, for commands that they can paste."""
+    return "python train.py" if os.path.basename(sys.argv[0]) == "train.py" else "tempcons"
 
 
 def _files_to_quote(argument: str, value: str, is_sweep: bool) -> list[str]:

@@ -11,7 +11,7 @@ import numpy as np
 from tempcons.faces.crop import sample_affine, square_window, transform
 from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.raster import SUBPIXEL_BITS
-from tempcons.networks.weights.lite import load_lite
+from tempcons.networks.lite import load_lite
 
 PALM_WEIGHTS, HAND_WEIGHTS = "palm-detector", "hand-landmarks"
 PALM_PX, HAND_PX = 192, 224  # sides of the networks' inputs

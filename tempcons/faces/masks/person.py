@@ -7,7 +7,7 @@ import numpy as np
 
 from tempcons.base.arrays import shrunk
 from tempcons.faces.crop import sample_affine
-from tempcons.networks.weights.lite import load_lite
+from tempcons.networks.lite import load_lite
 
 PERSON_WEIGHTS = "person-segmenter"
 PERSON_SIZE = WIDTH, HEIGHT = 256, 144  # size of the network's input in px

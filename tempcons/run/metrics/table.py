@@ -1,7 +1,7 @@
 """Formats metrics as a table."""
 
 import math
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 COLUMNS = ("e_warp", "e_warp_lai2018", "e_long", "lpips", "sharpness", "coarse_detail", "motion")
@@ -30,13 +30,19 @@ def print_cells(title: str, texts: Mapping[str, Mapping[str, str]]) -> None:
     if _width(lines) > WIDTH and len(texts) < len(columns):  # a column for each video is narrower
         lines = [list(line) for line in zip(*lines, strict=True)]
     print(f"\n{title}")
-    while len(lines[0]) > 1:  # columns that don't fit continue below
-        count = max([2, *(n for n in range(2, len(lines[0]) + 1) if _width([line[:n] for line in lines]) <= WIDTH)])
-        label_width, *widths = _widths(lines)[:count]
-        for label, *values in lines:
-            print(GAP.join([label.ljust(label_width), *map(str.rjust, values, widths)]))
-        print()
-        lines = [[line[0], *line[count:]] for line in lines]
+    for block in aligned_blocks(lines, 1, WIDTH):
+        print(f"{block}\n")
+
+
+def aligned_blocks(lines: list[list[str]], labels: int, width: int) -> Iterator[str]:
+    """Align a table's cells in blocks of at most ``width`` characters. Each repeats the first ``labels`` columns."""
+    while len(lines[0]) > labels:
+        fitting = (end for end in range(len(lines[0]) + 1) if _width([line[:end] for line in lines]) <= width)
+        count = max([labels + 1, *fitting])
+        signs = ["<"] * labels + [">"] * (count - labels)
+        template = GAP.join(f"{{:{sign}{size}}}" for sign, size in zip(signs, _widths(lines), strict=False))
+        yield "\n".join(template.format(*line) for line in lines)
+        lines = [line[:labels] + line[count:] for line in lines]
 
 
 def _widths(lines: Sequence[Sequence[str]]) -> list[int]:

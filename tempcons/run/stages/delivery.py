@@ -9,7 +9,7 @@ from tempcons.base.cache import write_json
 from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.base.settings import extension
-from tempcons.base.settings.help import program
+from tempcons.base.settings.quoting import program
 from tempcons.consistency.outcome import Outcome
 from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.report.outcome import write_outcome

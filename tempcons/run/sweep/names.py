@@ -3,6 +3,7 @@
 import secrets
 import warnings
 from collections.abc import Mapping, Sequence
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -11,10 +12,10 @@ from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.cache import make_key
 from tempcons.base.settings.argument import is_within, setting_name
-from tempcons.base.settings.help import edits, program
+from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.hydra_internals import parse_overrides
 from tempcons.base.settings.nested import flattened
-from tempcons.base.settings.quoting import CLIP
+from tempcons.base.settings.quoting import CLIP, program
 from tempcons.base.settings.saved_run import find_saved_config, load_saved_run, read_when_written
 from tempcons.base.settings.swept import sweep_arguments, swept_settings
 from tempcons.errors import TempconsError
@@ -69,6 +70,11 @@ def sweep_folder(root: str, name: str | None, grid: Mapping[str, Any] | None, ta
     return f"{root}/sweeps/{name}"
 
 
+def edits() -> str:
+    """List the name and description of every edit, one per line, for ``--help``."""
+    return "\n".join(f"{name:31}{edit.get('description', '')}" for name, edit in Catalogue().listing("edit").items())
+
+
 # Resolvers used in conf/. The first two are cached: a run must keep one id, and all jobs must resolve to the same sweep
 # folder although their arguments differ.
 OmegaConf.register_new_resolver("run_id", lambda: secrets.token_hex(3), use_cache=True, replace=True)
@@ -76,6 +82,6 @@ OmegaConf.register_new_resolver("sweep_folder", sweep_folder, use_cache=True, re
 OmegaConf.register_new_resolver("job_key", lambda *, _root_: job_key(_root_), replace=True)
 OmegaConf.register_new_resolver("run_label", lambda codes, edit: "codes" if codes else edit, replace=True)
 OmegaConf.register_new_resolver("program", program, replace=True)
-OmegaConf.register_new_resolver("edits", edits, replace=True)
+OmegaConf.register_new_resolver("edits", cache(edits), replace=True)
 # Hydra warns because the files in conf/hydra/launcher have the same names as the launchers that they configure.
 warnings.filterwarnings("ignore", message=r"\s*'hydra/launcher/\w+' is validated against ConfigStore")

@@ -10,8 +10,7 @@ from typing import Any
 import pandas as pd
 from omegaconf import DictConfig, OmegaConf
 
-from tempcons.base.settings.help import program
-from tempcons.base.settings.quoting import CLIP
+from tempcons.base.settings.quoting import CLIP, program
 from tempcons.base.settings.saved_run import SWEEP_FILE, read_saved_settings
 from tempcons.consistency.stage_names import COMPARISONS, CONTROLS, MOVED, SOURCE, STAGES, compared_videos
 from tempcons.errors import InputError

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 import pandas as pd
 
 from tempcons.errors import ConfigError, near_names
-from tempcons.run.metrics.table import decimals_for
+from tempcons.run.metrics.table import aligned_blocks, decimals_for
 from tempcons.run.sweep.clips import clip_columns, describe_differences, describe_earlier_clips, describe_left_out
 from tempcons.run.sweep.effects import describe_missing_effects
 from tempcons.run.sweep.results import PERCENTAGES
@@ -235,16 +235,7 @@ def terminal_text(sections: list[Section], width: int) -> str:
     """Format the summary for a terminal. Columns that don't fit into ``width`` characters continue below."""
     paragraphs = []
     for section in sections:
-        blocks: list[list[str]] = [[]]
-        for name in section.values:
-            if blocks[-1] and max(map(len, _align(section, [*blocks[-1], name]).splitlines())) > width:
-                blocks.append([])
-            blocks[-1].append(name)
+        lines = [list(section.cells), *section.cells.to_numpy().tolist()]
         note = textwrap.fill(section.note, width, break_long_words=False, break_on_hyphens=False)  # it may name files
-        paragraphs += [section.title, *(_align(section, names) for names in blocks), note]
+        paragraphs += [section.title, *aligned_blocks(lines, len(section.labels.columns), width), note]
     return "\n\n".join(filter(None, paragraphs))
-
-
-def _align(section: Section, names: list[str]) -> str:
-    """Align a section's labels and some of its values as plain columns."""
-    return section.labels.join(section.values[names]).to_markdown(index=False, tablefmt="plain", disable_numparse=True)

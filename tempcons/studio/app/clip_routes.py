@@ -12,14 +12,14 @@ from aiohttp import web
 
 from tempcons.errors import InputError, TempconsError
 from tempcons.networks.weights.fetch import fetch_packaged
-from tempcons.studio.app.export import Export, Plan
+from tempcons.studio.app.export import Export
 from tempcons.studio.app.finished import Results
 from tempcons.studio.app.keyframes import bake_keyframe, painted_canvas, timeline_marks, without_keyframe
 from tempcons.studio.app.library import Painting
 from tempcons.studio.app.messages import describe_error
 from tempcons.studio.app.opening import open_file
 from tempcons.studio.app.pictures import PreviewImage, render_frame, render_portrait
-from tempcons.studio.app.planning import plan_export, plan_run
+from tempcons.studio.app.planning import plan_export
 from tempcons.studio.app.preview import encode_jpeg
 from tempcons.studio.app.session import Session
 from tempcons.studio.app.sessions import Sessions
@@ -41,7 +41,7 @@ class ClipRoutes:
         gets = {"source": self.source, "frame": self.frame, "face": self.face, "part": self.still}
         gets |= {"canvas": self.canvas, "filter": self.filter, "hold": self.hold, "keyframes": self.keyframes}
         posts = {"face": self.choose_faces, "part": self.trim, "paint": self.paint, "unpaint": self.remove_keyframe}
-        posts |= {"save": self.save, "run": self.run, "stop": self.stop}
+        posts |= {"save": self.save, "stop": self.stop}
         return [
             web.get("/exports", self.exports),
             web.post("/clips", self.open),
@@ -186,21 +186,13 @@ class ClipRoutes:
         edits = await session.edits(request.query.getall("person", []))
         is_best = request.query.get("quality") == "best"
         session.check_ready()
-        return self._export(session, await plan_export(session, edits, _span(request, session), is_best))
-
-    async def run(self, request: web.Request) -> web.Response:
-        """Export by a run with the JSON body's ``settings``, as on the command line."""
-        session = self._session(request)
-        session.check_ready()
-        return self._export(session, plan_run(session, (await request.json())["settings"]))
+        plan = await plan_export(session, edits, _span(request, session), is_best)
+        session.start_export(Export(plan, session.clip, self._workspace, self._results))
+        return web.json_response({})
 
     async def stop(self, request: web.Request) -> web.Response:
         if (export := self._session(request).export) is not None:
             export.stop()
-        return web.json_response({})
-
-    def _export(self, session: Session, plan: Plan) -> web.Response:
-        session.start_export(Export(plan, session.clip, self._workspace, self._results))
         return web.json_response({})
 
 

@@ -1,6 +1,7 @@
 """Write a result in worker processes. It is made in the temporary folder, and only the edited file is kept."""
 
 import asyncio
+import pickle
 import shlex
 import shutil
 from collections.abc import Sequence
@@ -12,7 +13,6 @@ from tempcons.base.runtime.events import WRITE_VIDEO
 from tempcons.errors import TempconsError
 from tempcons.studio.app.chosen_face import job_kind, part_arguments
 from tempcons.studio.app.finished import Finished, Results, main_file
-from tempcons.studio.app.handover import save_handover
 from tempcons.studio.app.jobs import NICENESS, POLL_S, WorkerProcess
 from tempcons.studio.app.own_styles import OwnStyle
 from tempcons.studio.app.time_left import (
@@ -25,6 +25,7 @@ from tempcons.studio.app.time_left import (
     load_durations,
     run_stages,
 )
+from tempcons.studio.app.worker import FILTER_FILE
 from tempcons.studio.app.workspace import Workspace
 from tempcons.studio.filters.file import SUFFIX, save_filter
 from tempcons.studio.filters.filter import Filter
@@ -138,8 +139,7 @@ class Export:
                 break
             path = await asyncio.to_thread(save_filter, folder / f"filter_{number}{SUFFIX}", filter_pass.filter)
             settings = self._filter_settings(filter_pass, is_first=not commands)
-            await asyncio.to_thread(save_handover, path.with_suffix(""), filter_pass.filter)
-            file = await self._apply(path.with_suffix(""), file, settings)
+            file = await self._apply(filter_pass.filter, file, settings)
             commands.append(["apply", str(stored / path.name), "PREVIOUS_RESULT" if commands else name, *settings])
         return file, commands
 
@@ -175,6 +175,7 @@ class Export:
             await asyncio.sleep(POLL_S)
         if not any(folder.glob("full.*")):
             await self._wait(job)
+        job.progress()  # reads its warnings so far
         return main_file(folder)
 
     def _filter_settings(self, filter_pass: FilterPass, is_first: bool) -> list[str]:
@@ -185,7 +186,10 @@ class Export:
         span = span_arguments(self.plan.span, offset_s)
         return [filter_pass.face, *trim, *span, *self._workspace.options.render_arguments]
 
-    async def _apply(self, folder: Path, source: Path, settings: Sequence[str]) -> Path:
+    async def _apply(self, filter_: Filter, source: Path, settings: Sequence[str]) -> Path:
+        folder = self._workspace.new_folder("filters")
+        # A filter file would lack what a painting has for its own clip alone, such as clothes and background.
+        await asyncio.to_thread((folder / FILTER_FILE).write_bytes, pickle.dumps(filter_))
         task = ["apply", str(folder), str(source), *settings]
         await self._wait(self._start(task, "filter", self._filter_stages[:1]))
         return next(folder.glob("full.*"), source)  # no file is written if the export was stopped

@@ -139,11 +139,6 @@ def main_file(folder: Path) -> Path:
     return next(folder.glob("full.*"), folder / "side_by_side.mp4")
 
 
-def edits_in(settings: dict[str, str]) -> list[str]:
-    """Return the names of the edits in the settings ``people`` and ``edit.stack``."""
-    return re.findall(r"[\[,+](\w+)", settings.get("people", "") + settings.get("edit.stack", ""))
-
-
 def _record_of_run(folder: Path) -> dict[str, str]:
     """Return the name and command of a whole run folder, which is what earlier versions of the page saved."""
     settings = yaml.safe_load((folder / "config" / "overrides.yaml").read_text(encoding="utf-8"))
@@ -151,7 +146,7 @@ def _record_of_run(folder: Path) -> dict[str, str]:
     source = Path(values.pop("clip.path").strip("'").replace("\\'", "'"))
     for name in ("output.cache", "edit"):
         values.pop(name, None)
-    edits = edits_in(values)
+    edits = re.findall(r"[\[,+](\w+)", values.get("people", "") + values.get("edit.stack", ""))
     return {
         "name": f"{source.stem} ({', '.join(dict.fromkeys(title_and_range(edit)[0].lower() for edit in edits))})",
         "command": shlex.join(["tempcons", f"clip.path={source.name}", *map("=".join, values.items())]),

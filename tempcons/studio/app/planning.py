@@ -1,22 +1,15 @@
 """Turn the user's choices into the plan of an export: an optional run, then one filter for each person."""
 
-import re
 from collections.abc import Sequence
 
-from tempcons.base.settings.argument import key_value_pairs
-from tempcons.errors import ConfigError, InputError
+from tempcons.errors import InputError
 from tempcons.studio.app.chosen_face import MAX_REFINED_FRAMES, box_argument, part_arguments
 from tempcons.studio.app.export import FilterPass, Plan, span_arguments
-from tempcons.studio.app.finished import edits_in
 from tempcons.studio.app.library import Choice
 from tempcons.studio.app.pictures import Edits
 from tempcons.studio.app.preview import combine
 from tempcons.studio.app.session import Session
 from tempcons.video.span import Span
-
-# Matches settings that could run code: a target, an interpolation that could spell one, a flag, or a setting of Hydra
-# itself, which may name other config files.
-NAMES_CODE = re.compile(r"_target_|\$\{|^\s*(-|[+~]*hydra\b)")
 
 
 async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool) -> Plan:
@@ -57,27 +50,6 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
     names = {choice.name for choices in by_run.values() for choice in choices}
     styles = [style for name, style in library.styles.items() if name in names]
     return Plan(part, None if run is None else _with_part(session, run), layers, passes, span, labels, styles)
-
-
-def plan_run(session: Session, settings: Sequence[str]) -> Plan:
-    """Plan a run from settings as on the command line, such as ``edit.stack=[smile:1]``.
-
-    Raises:
-        ConfigError: a setting could name code to run, which only the server's own command line may.
-    """
-    for setting in settings:
-        if NAMES_CODE.search(setting):
-            finding = f"{setting[:80]} could name code to run"
-            raise ConfigError("page", finding, "give targets, interpolations and config folders to tempcons app itself")
-    values = dict(key_value_pairs(settings))
-    names = edits_in(values)
-    people = len(session.opened.boxes) if values.get("align.face") == "all" else values.get("people", "").count("@")
-    if not values.keys() & {"people", "align.face", "align.face_box"}:
-        place = next(iter(session.people))
-        settings = [_face_argument(session, place), *settings]
-    labels = [session.workspace.library.label(name) for name in names or [values.get("edit", "edited")]]
-    layers = [1] * max(people, 1)
-    return Plan(session.part, _with_part(session, settings), layers, passes=[], span=Span(), labels=labels)
 
 
 def _face_argument(session: Session, place: str = "") -> str:

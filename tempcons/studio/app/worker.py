@@ -1,10 +1,12 @@
 """The process of a job: ``python -m tempcons.studio.app.worker TASK LOG LOCK NICENESS ARGUMENT...``.
 
-It reports to the server through files next to its log: its progress events, its warnings, and the error that ended it.
+It reports its progress events, its warnings and the error that ended it through a file next to its log. The server and
+its workers exchange pickles, in a temporary folder that only their user can open.
 """
 
 import logging
 import os
+import pickle
 import signal
 import sys
 from collections.abc import Callable
@@ -15,12 +17,11 @@ from filelock import FileLock
 
 from tempcons.api import compose
 from tempcons.base.runtime.events import subscribe
-from tempcons.base.runtime.new_files import write_json
 from tempcons.base.settings.cli import report_errors
 from tempcons.errors import TempconsError
 from tempcons.studio.app.notes import forward_warnings
 
-EVENTS_SUFFIX, NOTES_SUFFIX, ERROR_SUFFIX = ".events", ".notes", ".error"
+MESSAGES_SUFFIX, FILTER_FILE = ".messages", "filter.pickle"
 IDLE = 19  # the niceness of a job that may use only idle cores
 
 
@@ -41,12 +42,12 @@ def run(folder: str, *settings: str) -> None:
 
 def apply(folder: str, source: str, *settings: str) -> None:
     """Apply the filter that the server has put into a folder to a video or a photo, and write the result there."""
-    from tempcons.studio.app.handover import load_handover
     from tempcons.studio.filters.apply import apply_filter
     from tempcons.studio.filters.settings import parse_settings
     from tempcons.video.output import Targets
 
-    apply_filter(load_handover(Path(folder)), Path(source), Targets(Path(folder)), parse_settings(settings))
+    filter_ = pickle.loads(Path(folder, FILTER_FILE).read_bytes())
+    apply_filter(filter_, Path(source), Targets(Path(folder)), parse_settings(settings))
 
 
 TASKS: dict[str, Callable[..., None]] = {"invert": invert, "run": run, "apply": apply}
@@ -63,18 +64,16 @@ def main(task: str, log: str, lock: str, niceness: str, *arguments: str) -> None
         with suppress(OSError):  # some sandboxes refuse it
             os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
     logging.basicConfig(level=logging.INFO, format="[%(asctime)s][%(name)s][%(levelname)s] - %(message)s")
-    with (
-        report_errors(),
-        FileLock(lock),
-        Path(log).with_suffix(EVENTS_SUFFIX).open("a", encoding="utf-8", buffering=1) as events,
-        Path(log).with_suffix(NOTES_SUFFIX).open("w", encoding="utf-8", errors="replace", buffering=1) as notes,
-        forward_warnings(lambda note: notes.write(f"{note}\n"), all_threads=True),
-        subscribe(lambda event: events.write(f"{event.to_json()}\n")),
-    ):
+
+    def send(message: object) -> None:
+        with Path(log).with_suffix(MESSAGES_SUFFIX).open("ab") as file:
+            file.write(pickle.dumps(message))
+
+    with report_errors(), FileLock(lock), forward_warnings(send, all_threads=True), subscribe(send):
         try:
             TASKS[task](*arguments)
         except TempconsError as error:
-            write_json(Path(log).with_suffix(ERROR_SUFFIX), [type(error).__name__, error.stage, error.what, error.hint])
+            send(error)
             raise
 
 

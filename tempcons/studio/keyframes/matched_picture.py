@@ -8,6 +8,7 @@ from itertools import islice
 
 import numpy as np
 
+from tempcons.base.frames import reduced_size
 from tempcons.base.runtime.progress import track
 from tempcons.compositing.viewport import Viewport
 from tempcons.errors import InputError, first_few
@@ -15,7 +16,7 @@ from tempcons.faces.head import Head
 from tempcons.faces.tracking.selection import AMBIGUOUS_SIZE
 from tempcons.faces.tracking.tracker import Tracker
 from tempcons.studio.filters.portrait.restyled import Restyled
-from tempcons.studio.filters.portrait.restyled_frames import resized_frame, view_of, working_size
+from tempcons.studio.filters.portrait.restyled_frames import resized_frame, view_of
 from tempcons.studio.keyframes.extraction import PaintFilm
 from tempcons.studio.keyframes.footage import Footage
 from tempcons.studio.keyframes.keyframe import OVERVIEW_PX, Keyframe
@@ -45,7 +46,7 @@ class MatchedPicture:
     @cached_property
     def change(self) -> Change:
         """How the picture differs from its frame, at a low resolution."""
-        size = working_size(self.frame.shape, OVERVIEW_PX)
+        size = reduced_size(self.frame.shape[:2], OVERVIEW_PX)
         frame, heads = resized_frame(self.frame, list(self.heads.values()), size)
         picture, is_shown = self._registered(size)
         picture = PaintFilm.of_layer(picture).over(frame) if self.picture.is_layer else picture
@@ -60,7 +61,7 @@ class MatchedPicture:
             raise self._other_face()
         hint = "restyled=false takes only its edits of the person"
         log.info("paint: %s is frame %d, restyled as a whole; %s", self.picture.path.name, self.frame_id, hint)
-        size = working_size(self.frame.shape, RESTYLED_PX)
+        size = reduced_size(self.frame.shape[:2], RESTYLED_PX)
         return bake_restyled(*self._registered(size), view_of(self.frame, list(self.heads.values()), size))
 
     def as_paint(self) -> tuple[dict[int, Keyframe], list[str]]:

@@ -19,7 +19,7 @@ from tempcons.consistency.driver import Phases
 from tempcons.consistency.result_file import StoredResult, write_results
 from tempcons.editing.edit import edit
 from tempcons.editing.inversion.methods import PTI, Joint
-from tempcons.faces.align import align
+from tempcons.faces.align import store_crops, track_face
 from tempcons.faces.region import MOUTH, rectangle
 from tempcons.networks.context import Context
 from tempcons.networks.family import load_family, load_generator_file
@@ -44,7 +44,8 @@ def context(tmp_path_factory):
 @pytest.fixture(scope="module")
 def aligned(context):
     config = parsed(*SETTINGS)
-    aligned = align(read_clip(config.clip, context.cache), config.align, context)
+    geometry = track_face(read_clip(config.clip, context.cache), config.align, context.family.size, context.cache)
+    aligned = store_crops(geometry.aligned, context.cache)
     frames = aligned.frames.take(slice(None))
     frames[1, MARK[1], MARK[2]] = 40, 190, 60
     return replace(aligned, frames=Frames(frames), key="marked")

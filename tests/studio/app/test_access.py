@@ -80,7 +80,7 @@ def test_another_user_is_refused_on_every_route(port, monkeypatch):
     is_root = os.geteuid() == 0
     if not is_root:  # only root can give a socket to another user, so the server takes that part
         monkeypatch.setattr(os, "geteuid", lambda: NOBODY)
-    for request in ("GET /", "GET /outputs/app/a/full.mp4", "GET /camera/watch", "POST /clips/a/run", "GET /?token="):
+    for request in ("GET /", "GET /outputs/app/a/full.mp4", "GET /camera/watch", "POST /clips/a/save", "GET /?token="):
         client = socket.create_connection(("127.0.0.1", port))
         method, path = request.split()
         if is_root:

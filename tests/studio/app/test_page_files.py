@@ -148,7 +148,7 @@ def test_warnings_show_at_the_tile_and_a_10_bit_result_plays(browser, frames, tm
 def test_the_export_of_a_closed_tab_is_stopped_from_another(browser, address, frames, tmp_path):
     browser.open_file(encode(tmp_path / "left.mp4", frames))
     clip = browser.clip_id
-    browser.page.request.post(f"{address}/clips/{clip}/run", data={"settings": ["edit=smile", "phase1.steps=9999"]})
+    browser.page.request.post(f"{address}/clips/{clip}/save", params={"person": "nada_sketch:1", "quality": "best"})
     browser.visit(address)  # closes the tab, with all that it has stored
     stop = browser.page.get_by_role("button", name="Stop saving left.mp4")
     assert "more steps" in browser.page.locator("#exports span", has_text="Then:").inner_text().lower()

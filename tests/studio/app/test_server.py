@@ -85,7 +85,7 @@ def test_a_prompt_asks_before_it_downloads_the_text_model(tmp_path, monkeypatch)
     converse(tmp_path, conversation)
 
 
-def test_people_are_chosen_before_a_run_starts_with_the_given_settings(tmp_path, frames, monkeypatch):
+def test_people_are_chosen_before_a_run_starts(tmp_path, frames, monkeypatch):
     video = encode(tmp_path / "two.mp4", np.concatenate([frames, frames[:, :, ::-1]], axis=2))
     tasks = []
 
@@ -99,25 +99,18 @@ def test_people_are_chosen_before_a_run_starts_with_the_given_settings(tmp_path,
         two = await drop(client, video)
         assert two["asks"]
         assert len(two["faces"]) == 2
-        refused = await client.post(f"/clips/{two['clip']}/run", json={"settings": []})
+        refused = await client.post(f"/clips/{two['clip']}/save")
         assert (refused.status, "face" in await refused.text()) == (422, True)
         for count, face in enumerate(two["faces"], 1):
             await client.post(f"/clips/{two['clip']}/face", params={"place": face["place"]})
             now = await state(client, two["clip"])
             assert not now["asks"]
             assert sum(face["chosen"] for face in now["faces"]) == count
-        for code in (
-            "+callbacks.a._target_=os.getpid",
-            "+losses=${oc.create:a}",
-            "--config-dir=.",
-            "+hydra.searchpath=[.]",
-        ):
-            refused = await client.post(f"/clips/{two['clip']}/run", json={"settings": [code]})
-            assert (refused.status, "could name code" in await refused.text(), tasks) == (422, True, [])
-        await client.post(f"/clips/{two['clip']}/run", json={"settings": ["people=[smile@160x90]"]})
+        person = f"nada_sketch:1@{two['faces'][0]['place']}"
+        await client.post(f"/clips/{two['clip']}/save", params={"person": person, "quality": "best"})
         assert (await state(client, two["clip"]))["run"]["error"] == "no run"
         assert tasks[0][0] == "run"
-        assert "people=[smile@160x90]" in tasks[0]
+        assert any(setting.startswith("people=[nada_sketch:1@") for setting in tasks[0])
 
     converse(tmp_path, conversation)
 

@@ -8,6 +8,7 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import resized
+from tempcons.base.frames import reduced_size
 from tempcons.compositing.image_ops import gray
 from tempcons.compositing.keyframe_flow import blend_films, keyframe_weights
 from tempcons.compositing.layer import STRENGTH, Arrays, Bounds, Layer, Order
@@ -49,7 +50,7 @@ class RestyledFrames(Layer):
     def render_background(self, frame_id: int, frame: FrameBuffer, heads: Sequence[Head], amount: float) -> None:
         """Restyle a frame."""
         before = frame.read(full_window(frame))
-        size = self.keyframes[0].plate.pixels.shape[:2] if self.keyframes else working_size(frame.size, self.side)
+        size = self.keyframes[0].plate.pixels.shape[:2] if self.keyframes else reduced_size(frame.size, self.side)
         view = view_of(before, heads, size)
         after = self._from_keyframes(frame_id, view) if self.keyframes else self.analogy.render(view)
         if after.shape != before.shape:
@@ -77,12 +78,6 @@ class RestyledFrames(Layer):
     def from_arrays(cls, arrays: Arrays) -> Self:
         strength = STRENGTH.read(arrays, "strength").item()
         return cls(Analogy.from_arrays(arrays), int(SIDE.read(arrays, "side").item()), strength=strength)
-
-
-def working_size(size: Sequence[int], side: int) -> tuple[int, int]:
-    """Return a frame's size (H, W), reduced to a longer side of at most ``side`` px."""
-    factor = min(1, side / max(size[:2]))
-    return max(1, round(factor * size[0])), max(1, round(factor * size[1]))
 
 
 def resized_frame(pixels: np.ndarray, heads: Sequence[Head], size: tuple[int, ...]) -> tuple[np.ndarray, list[Head]]:
