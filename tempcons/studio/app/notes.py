@@ -1,10 +1,11 @@
 """Warnings of edits, which the page shows at their tiles, and of exports, which it shows with their result."""
 
 import logging
-import re
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+
+from tempcons.studio.app.messages import describe_warning
 
 
 class _Forwarder(logging.Handler):
@@ -13,13 +14,13 @@ class _Forwarder(logging.Handler):
         self._receive = receive
 
     def emit(self, record: logging.LogRecord) -> None:
-        text = re.sub(r"^\w+: ", "", " ".join(record.getMessage().split()))  # the stage means nothing on the page
-        self._receive(f"{text}.")
+        if text := describe_warning(record.getMessage()):
+            self._receive(text)
 
 
 @contextmanager
 def forward_warnings(receive: Callable[[str], object], all_threads: bool = False) -> Iterator[None]:
-    """Call a function with each warning that the package logs in this thread, as one line without its stage."""
+    """Call a function with each warning that the package logs in this thread, in the words of the page."""
     logger = logging.getLogger("tempcons")
     handler = _Forwarder(receive)
     thread = threading.get_ident()

@@ -18,6 +18,10 @@ if TYPE_CHECKING:
 MAX_LISTED = 8  # an error lists at most this many unknown characters
 
 
+class UnreadableTextError(ConfigError):
+    """A prompt that the tokenizer can't encode."""
+
+
 @dataclass(frozen=True, kw_only=True)
 class Prompt(TextEditor, CodeEditor):
     """The change between two prompts, in closed form (:mod:`tempcons.studio.prompts.text_model`)."""
@@ -45,10 +49,10 @@ def check_characters(text: str) -> None:
         raise unknown_to_tokenizer(text, "any word")
 
 
-def unknown_to_tokenizer(text: str, part: str) -> ConfigError:
+def unknown_to_tokenizer(text: str, part: str) -> UnreadableTextError:
     """Build the error for a ``part`` of a text that the tokenizer can't encode."""
     finding = f"the text model's tokenizer doesn't know {part} in {text[:60]!r}"
-    return ConfigError("edit", finding, "write the text in English words, without emoji")
+    return UnreadableTextError("edit", finding, "write the text in English words, without emoji")
 
 
 def _is_known(character: str) -> bool:

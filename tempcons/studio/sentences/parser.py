@@ -20,6 +20,7 @@ from tempcons.studio.sentences.vocabulary import VocabularyEntry, content
 MISSPELLING_CUTOFF = 0.8  # similarity above which a single word counts as a misspelt name
 WEAKER, STRONGER = 0.5, 1.5
 WORN = ("glasses", "beard")  # the groups of things that can be taken off
+PERCENTAGE = re.compile(r" \d+ percent$")  # the strength in a request's text
 
 
 @dataclass(frozen=True)
@@ -28,6 +29,7 @@ class Request(EditRequest):
 
     filter: str = ""  # the ready-made filter or the effect that shows it, if there is one
     text: str = field(default="", compare=False)  # a phrase that asks for only this edit
+    negated: "Request | None" = field(default=None, compare=False)  # for "no glasses", the request for glasses
 
     @property
     def retouches(self) -> tuple[Retouch, ...]:
@@ -134,6 +136,8 @@ def _requests(clauses: Sequence[tuple[Clause, list[Mention]]], has_known: bool, 
             # In "no glasses red hair", the negation ends with its object.
             is_removed = clause.intent != "add" and (index == 0 or entry.phrase in known.THINGS)
             request = _resolve(mention, is_removed)
+            if is_removed:
+                request = replace(request, negated=_request(entry, 1))
             key = entry.group if entry.group in (*known.DYED, "style") and not is_removed else request.edit
             earlier = requests.get(key, request)
             is_same = earlier.edit == request.edit
@@ -180,7 +184,7 @@ def _with_strength(request: Request, strength: float) -> Request:
     """Set the strength, and put it into the request's text. The page needs that text without punctuation."""
     if strength == request.strength:
         return request
-    phrase = re.sub(r"^no | \d+ percent$", "", request.text)
+    phrase = PERCENTAGE.sub("", request.text).removeprefix("no ")
     text = f"no {phrase}" if strength < 0 else phrase
     if abs(strength) != 1:
         text += f" {100 * abs(strength):.0f} percent"
@@ -192,7 +196,8 @@ def _check_possible(prompt: Request) -> None:
     target = shlex.quote(f"edit.target={prompt.edit}")
     if known.STYLES & set(terms) or ("style" in terms and not known.words("part", "feature", "hairstyle") & set(terms)):
         remedy = (
-            "restyle one keyframe in any image editor, and tempcons paint or the page propagates it (docs/paint.md); "
+            "restyle one keyframe in any image editor, and drop it on the page, "
+            "or give it to tempcons paint (docs/paint.md); "
             f"or train it with edit=nada_text {target}; ready styles: cartoon, sketch, princess, elf, zombie"
         )
         raise ConfigError("edit", f"{prompt.text!r} is a style, which a prompt can't make", remedy)

@@ -64,7 +64,7 @@ entries:
 # What can't be made: why, and the words that ask for it.
 impossible:
   no edit reaches that far beyond the head: mohawk mohican ponytail pigtails horns antlers wings
-  the generator renders no drawings on the skin, but tempcons paint does: tattoo tattoos facepaint
+  the generator renders no drawings on the skin, but you can paint them on a keyframe: tattoo tattoos facepaint
   only the head is edited: >-
     background backdrop clothes clothing outfit shirt tshirt hoodie sweater suit tuxedo dress jacket coat tie necklace body muscles
     muscular taller hands sky voice audio music subtitles watermark logo

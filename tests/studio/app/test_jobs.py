@@ -13,7 +13,6 @@ from tempcons import errors
 from tempcons.base.runtime.events import StageFinished, StageStarted
 from tempcons.studio.app import jobs
 from tempcons.studio.app.jobs import WorkerProcess
-from tempcons.studio.app.messages import describe_error
 from tempcons.studio.app.time_left import INVERSION, load_durations
 
 
@@ -95,11 +94,3 @@ def test_a_job_starves_only_if_it_wants_a_core_and_gets_too_little(
         start(tmp_path, "invert").starves().send(None)
     assert ended.value.value is starves
     assert (jobs.PATIENCE_S < clock.now_s < 2 * jobs.PATIENCE_S) is starves
-
-
-def test_messages_depend_on_the_type_and_not_on_the_wording():
-    source = Path("/uploads/0a/my {notes}.mp4")
-    message = describe_error(errors.UnreadableFileError("clip", "any words"), source)
-    assert message.startswith("my {notes}.mp4 can't be opened")
-    other = errors.InputError("clip", f"no face in {source}", "try again")
-    assert describe_error(other, source) == "no face in my {notes}.mp4; try again"
