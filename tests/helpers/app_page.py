@@ -1,11 +1,13 @@
 """The local page in headless Chromium, driven as a user would."""
 
 import base64
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import cv2
 import numpy as np
-from chromium import Chromium
+from chromium import TIMEOUT_S, Chromium
 
 from tempcons.video.images import natural_key
 
@@ -21,9 +23,32 @@ class AppPage(Chromium):
 
     def visit(self, address: str) -> None:
         self.open(address, 1280)
+        self._prepare()
+
+    @contextmanager
+    def other_tab(self) -> Iterator[None]:
+        """Open the page's address in a new tab of the same browser, and drive that tab until the block closes it."""
+        first = self.page
+        with first.context.expect_page() as opened:
+            first.evaluate("void window.open(location.href, '_blank', 'noopener')")
+        self.page = opened.value
+        self.page.set_default_timeout(1000 * TIMEOUT_S)
+        try:
+            self.page.wait_for_selector("#folder", state="attached")
+            self._prepare()
+            yield
+        finally:
+            self.page.close()
+            self.page = first
+
+    def _prepare(self) -> None:
         self.page.emulate_media(reduced_motion="reduce")
         self.page.set_viewport_size({"width": LOW_WINDOW["width"], "height": LOW_WINDOW["height"]})
         self.wait_for("document.querySelector('#folder').textContent")
+        self.record_frames()
+
+    def record_frames(self) -> None:
+        """Let :meth:`picture` see the frames. A page that has been loaded again needs this again."""
         self.evaluate(f"() => {{ {RECORD_FRAMES} }}")
 
     def drop(self, path: Path) -> None:
@@ -52,7 +77,7 @@ class AppPage(Chromium):
 
     @property
     def clip_id(self) -> str:
-        return self.evaluate("JSON.parse(localStorage['tempcons-page'] ?? '{}').clipId ?? ''")
+        return self.evaluate("JSON.parse(sessionStorage['tempcons-page'] ?? '{}').clipId ?? ''")
 
     def toggle(self, *names: str) -> None:
         """Click tiles without scrolling to them."""
@@ -80,7 +105,7 @@ class AppPage(Chromium):
     @property
     def edits(self) -> list[list[str]]:
         """The names of each person's edits, from left to right."""
-        people = self.evaluate("JSON.parse(localStorage['tempcons-page']).edit.people")
+        people = self.evaluate("JSON.parse(sessionStorage['tempcons-page']).edit.people")
         return [[edit["name"] for edit in people[place]] for place in sorted(people, key=natural_key)]
 
     def picture(self, edits: str = "", frame: int | None = None) -> np.ndarray:

@@ -145,7 +145,7 @@ class ClipRoutes:
             hint = "Download a frame, edit the face, hair or clothes, and keep the whole head in the picture."
             raise web.HTTPUnprocessableEntity(text=f"{message}. {hint}") from error
         tile = self._workspace.library.add_painting(painting, session.clip.source)
-        return web.json_response({"tile": asdict(tile), "left_out": painting.baked.left_out})
+        return web.json_response({"tiles": [asdict(tile)], "left_out": painting.baked.left_out})
 
     async def remove_keyframe(self, request: web.Request) -> web.Response:
         """Return the tile of the painting ``with`` without its keyframe ``id``; null if no keyframe is left."""

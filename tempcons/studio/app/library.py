@@ -7,10 +7,17 @@ from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
+from tempcons.base.cache import hash_file
+from tempcons.compositing.layer import Layer
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.errors import ConfigError
 from tempcons.studio.app.own_styles import OwnStyle
 from tempcons.studio.app.tiles import OWN, Tile, list_tiles
+from tempcons.studio.effects.layers.eye_colour import EyeColour
+from tempcons.studio.effects.layers.facial_hair import FacialHair
+from tempcons.studio.effects.layers.hair_colour import HairColour
+from tempcons.studio.effects.layers.lipstick import Lipstick
+from tempcons.studio.effects.layers.smooth_skin import SmoothSkin
 from tempcons.studio.effects.retouch import MAX_STRENGTH
 from tempcons.studio.filters.catalogue import ALIASES, filter_for_requests, filter_names, find_filter
 from tempcons.studio.filters.filter import Filter
@@ -19,6 +26,16 @@ from tempcons.studio.sentences.parser import parse_text
 
 OWN_PREFIX, STYLE_PREFIX = "own:", "own_style_"
 CHOICE = re.compile(r"(?P<name>.+?)(:(?P<strength>-?\d(\.\d+)?))?")
+HASH_LENGTH = 12  # a loaded file's tile is named by its contents, so that the same file gets the same tile
+# The group of tiles that each class of layer competes with. Subclasses don't count: ageing is no hair colour.
+LAYER_GROUPS: dict[type[Layer], str] = {
+    Glasses: "glasses",
+    FacialHair: "beard",
+    HairColour: "hair",
+    Lipstick: "lipstick",
+    EyeColour: "eyes",
+    SmoothSkin: "smooth",
+}
 
 
 class Choice(NamedTuple):
@@ -67,18 +84,27 @@ class Library:
         self.paintings: dict[tuple[str, Path | None], Painting] = {}
         self.styles: dict[str, OwnStyle] = {}
 
-    def add(self, filter_: Filter, title: str, group: str = "") -> Tile:
-        """Add a filter that was loaded or painted, and return its tile."""
-        tile = Tile(f"{OWN_PREFIX}own{secrets.token_hex(4)}", title, title, OWN, group)
-        if any(isinstance(layer, Glasses) for layer in filter_.layers):
-            tile = replace(tile, group="glasses", low=1.0, high=1.0)
-        self.tiles[tile.name] = tile
-        self._user_filters[tile.name] = filter_
-        return tile
+    def add_filter(self, filter_: Filter, file: Path) -> list[Tile]:
+        """Add the filter of a file, and return a tile for each of its parts, so that others replace only that part."""
+        prefix = f"{OWN_PREFIX}own{hash_file(file)[:HASH_LENGTH]}"
+        groups = list(dict.fromkeys(map(_group_of, filter_.layers)))
+        names = tuple(f"{prefix}{group}" for group in groups)
+        for name, group in zip(names, groups, strict=True):
+            tile = Tile(name, file.stem, file.stem, OWN, group, parts=names)
+            if len(groups) > 1:
+                tile = replace(tile, label=f"{group.capitalize() or 'Rest'} of {file.stem}")
+            if group == "glasses":
+                tile = replace(tile, low=1.0, high=1.0)
+            self.tiles[name] = tile
+            layers = tuple(layer for layer in filter_.layers if _group_of(layer) == group)
+            self._user_filters[name] = replace(filter_, layers=layers)
+        return [self.tiles[name] for name in names]
 
     def add_painting(self, painting: Painting, source: Path) -> Tile:
         """Add a version of a painting, and return its tile. Earlier versions stay, for undo."""
-        tile = self.add(painting.baked.filter, "Paint", "paint")
+        tile = Tile(f"{OWN_PREFIX}own{secrets.token_hex(4)}", "Paint", "Paint", OWN, "paint")
+        self.tiles[tile.name] = tile
+        self._user_filters[tile.name] = painting.baked.filter
         self.paintings[tile.name, source] = painting
         return tile
 
@@ -88,12 +114,17 @@ class Library:
         Raises:
             InputError: the folder can't be written to.
         """
-        style = OwnStyle(f"{STYLE_PREFIX}{secrets.token_hex(4)}", file)
+        style = OwnStyle(f"{STYLE_PREFIX}{hash_file(file)[:HASH_LENGTH]}", file)
         style.copy_to(config_folder)
         tile = Tile(style.name, file.stem, file.stem, OWN, "style", high=1.0, is_filter=False, has_run=True)
+        tile = replace(tile, parts=(tile.name,))
         self.tiles[tile.name] = tile
         self.styles[tile.name] = style
         return tile
+
+    def remove(self, name: str) -> None:
+        """Mark the tile of a loaded file as removed. Its edit stays usable, for undo and for other tabs."""
+        self.tiles[name] = replace(self.tiles[name], is_removed=True)
 
     def find(self, choice: Choice, source: Path | None = None) -> Filter | None:
         """Return the filter for a choice, at strength 1; None if only the generator can make it.
@@ -120,7 +151,15 @@ class Library:
     def label(self, name: str) -> str:
         """Return what an edit is called in the names of results."""
         tile = self.tiles.get(ALIASES.get(name, name))
-        return (tile.label if tile else " ".join(reversed(name.split(":")))).lower()
+        if tile is None:
+            return " ".join(reversed(name.split(":"))).lower()
+        return (tile.title if tile.parts else tile.label).lower()
+
+
+def _group_of(layer: Layer) -> str:
+    if isinstance(layer, HairColour) and layer.only_grey:  # a part of looking younger
+        return ""
+    return LAYER_GROUPS.get(type(layer), "")
 
 
 @lru_cache(maxsize=64)

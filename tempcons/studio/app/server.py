@@ -1,13 +1,16 @@
 """The page's web application. :mod:`.access` decides whom it answers."""
 
 import asyncio
-from collections.abc import Sequence
+import logging
+import secrets
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import asdict
 from pathlib import Path
 
 from aiohttp import web
 
-from tempcons.errors import ConfigError, TempconsError
+from tempcons.errors import ConfigError, InputError, TempconsError, WeightsError
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.arrays import holds_style
 from tempcons.networks.weights.fetch import fetch_packaged
@@ -16,15 +19,17 @@ from tempcons.studio.app.access import Access, Handler
 from tempcons.studio.app.camera import CameraRoutes
 from tempcons.studio.app.clip_routes import ClipRoutes
 from tempcons.studio.app.finished import REPORTS_ROUTE, RESULTS_ROUTE, Results
-from tempcons.studio.app.messages import describe_error
+from tempcons.studio.app.messages import UNUSABLE_FILTER, describe_error
 from tempcons.studio.app.options import Options
 from tempcons.studio.app.playback import PlayableCopies, poster
 from tempcons.studio.app.sliders import baked_edits
-from tempcons.studio.app.tiles import OWN, edit_names, tiles_for_text
+from tempcons.studio.app.tiles import OWN, read_text, tiles_for_text
 from tempcons.studio.app.transfers import SOURCE, jpeg_response, receive
 from tempcons.studio.app.workspace import Workspace
 from tempcons.studio.filters.file import load_filter
-from tempcons.studio.sentences.parser import parse_text
+from tempcons.studio.prompts.editor import check_characters
+
+log = logging.getLogger(__name__)
 
 PAGE = Path(__file__).parent / "page"
 REPORT = Path(__file__).parents[2] / "run" / "report" / "page_assets"  # has the script that keeps videos in step
@@ -48,6 +53,7 @@ class Server:
         self.results = Results(self.options.results, temporary / "runs")
         self.clips = ClipRoutes(self.workspace, self.results)
         self.camera = CameraRoutes(self.workspace, self.results)
+        self._instance = secrets.token_hex(8)
         self._copies = PlayableCopies(self.workspace)
         self.results.runs.mkdir(parents=True, exist_ok=True)
         try:
@@ -66,6 +72,7 @@ class Server:
                 web.get("/tiles", self.tiles),
                 web.post("/words", self.words),
                 web.post("/filters", self.add_filter),
+                web.delete("/filters/{name}", self.remove_filter),
                 web.get("/finished", self.finished),
                 web.get("/finished/{id}/playable", self.playable),
                 web.get("/finished/{id}/poster", self.poster),
@@ -79,7 +86,7 @@ class Server:
             ]
         )
         application.on_shutdown.extend([self.camera.close, self.clips.sessions.close_sockets])
-        application.on_response_prepare.extend([revalidate, self.access.add_headers])
+        application.on_response_prepare.extend([revalidate, self._name_instance, self.access.add_headers])
         return application
 
     async def load_networks(self) -> None:
@@ -96,6 +103,10 @@ class Server:
         self._copies.close()
         self.workspace.close()
 
+    async def _name_instance(self, request: web.Request, response: web.StreamResponse) -> None:
+        """Let an open page notice that the program was restarted."""
+        response.headers["X-Instance"] = self._instance
+
     async def page(self, request: web.Request) -> web.FileResponse:
         return web.FileResponse(PAGE / "index.html")
 
@@ -110,18 +121,24 @@ class Server:
     async def words(self, request: web.Request) -> web.Response:
         """Return the tiles for ``text``, the notes on how it was read, and whether faces can show it.
 
+        The JSON body may give the group of each tile that is on, by its name. The answer's ``turned_off`` lists
+        those of them that the text negates.
+
         A prompt needs the text model, which is fetched if it is missing. With ``ask``, the answer is its size instead.
         """
         bundled = [tile for tile in self.workspace.library.tiles.values() if tile.section != OWN]
         text = request.query["text"]
         family = self.options.family
-        tiles = tiles_for_text(text, bundled)
-        reading = parse_text(text, edit_names(bundled))
-        answer = {"tiles": [asdict(tile) for tile in tiles], "shown": True, "notes": reading.notes}
-        if len(reading.requests) > 1 or reading.requests[0].strength != 1:  # one plain tile needs no explanation
+        chosen = await request.json() if request.can_read_body else {}
+        reading, turned_off = read_text(text, bundled, chosen)
+        tiles = tiles_for_text(text, bundled, chosen)
+        answer = {"tiles": list(map(asdict, tiles)), "turned_off": turned_off, "shown": True, "notes": reading.notes}
+        if len(tiles) > 1 or any(wish.strength != 1 for wish in reading.requests):  # one plain tile explains itself
             answer["reading"] = str(reading)
         if not (prompts := [tile.name for tile in tiles if tile.section == OWN and not tile.is_filter]):
             return web.json_response(answer)
+        for prompt in prompts:
+            check_characters(prompt)  # a text of emoji alone leaves no name for its tile
         names = await self.workspace.generate(generator_process.files_for_text, prompts, family)
         missing = [entry for entry in map(registry.entry, names) if not entry.path.is_file()]
         if "ask" in request.query and (size := sum(entry.first_bytes or 0 for entry in missing)):
@@ -131,14 +148,26 @@ class Server:
         return web.json_response(answer | {"shown": is_shown})
 
     async def add_filter(self, request: web.Request) -> web.Response:
-        """Load the filter or style file in the request's body, and return its tile."""
+        """Load the filter or style file in the request's body, and return the tiles of its parts."""
         path = request[SOURCE] = await receive(request, self.workspace)
+        library = self.workspace.library
         if holds_style(path):
-            await self.workspace.generate(generator_process.check_style, path, self.options.family)
-            tile = self.workspace.library.add_style(path, self.options.own_edits)
+            with _refuse_unusable(path):
+                await self.workspace.generate(generator_process.check_style, path, self.options.family)
+            tiles = [library.add_style(path, self.options.own_edits)]
         else:
-            tile = self.workspace.library.add(await asyncio.to_thread(load_filter, path), path.stem)
-        return web.json_response({"tile": asdict(tile)})
+            with _refuse_unusable(path):
+                filter_ = await asyncio.to_thread(load_filter, path)
+            tiles = library.add_filter(filter_, path)
+        return web.json_response({"tiles": [asdict(tile) for tile in tiles]})
+
+    async def remove_filter(self, request: web.Request) -> web.Response:
+        """Remove the tile of a loaded filter or style."""
+        tile = self.workspace.library.tiles.get(request.match_info["name"])
+        if tile is None or not tile.parts:
+            raise web.HTTPNotFound(text="No such filter is loaded.")
+        self.workspace.library.remove(tile.name)
+        return web.json_response({})
 
     async def finished(self, request: web.Request) -> web.Response:
         """List the results, the newest first."""
@@ -163,6 +192,16 @@ class Server:
         return web.json_response({})
 
 
+@contextmanager
+def _refuse_unusable(path: Path) -> Iterator[None]:
+    """Answer any fault of a filter or style file with one message. Only the terminal gets the details of its format."""
+    try:
+        yield
+    except (InputError, WeightsError) as error:
+        log.warning("%s", error)
+        raise web.HTTPUnprocessableEntity(text=UNUSABLE_FILTER.format(name=path.name)) from error
+
+
 async def revalidate(request: web.Request, response: web.StreamResponse) -> None:
     """Keep the browser from mixing cached scripts of another version with this one's."""
     response.headers.setdefault("Cache-Control", "no-cache")
@@ -170,8 +209,9 @@ async def revalidate(request: web.Request, response: web.StreamResponse) -> None
 
 @web.middleware
 async def explain_errors(request: web.Request, handler: Handler) -> web.StreamResponse:
-    """Answer an error that the user can fix with its message."""
+    """Answer an error that the user can fix with its message. The terminal gets the full one, with all remedies."""
     try:
         return await handler(request)
     except TempconsError as error:
+        log.warning("%s", error)
         raise web.HTTPUnprocessableEntity(text=describe_error(error, request.get(SOURCE))) from error

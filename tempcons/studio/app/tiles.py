@@ -1,13 +1,13 @@
 """The tiles of the page: ready-made filters and the generator's edits, and the ones that a typed text means."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from tempcons.studio.app.sliders import offered_edits, title_and_range
 from tempcons.studio.effects.table import DYES
 from tempcons.studio.filters.catalogue import ALIASES
-from tempcons.studio.sentences.parser import Request, parse_text
+from tempcons.studio.sentences.parser import PERCENTAGE, WORN, Reading, Request, parse_text
 
 OWN = "Your own"  # the section of texts, paint and loaded filters
 MIN_STRENGTH, MAX_STRENGTH = 0.1, 1.5
@@ -28,6 +28,8 @@ class Tile:
     has_run: bool = False  # a run can make the edit for this face
     needs_run: bool = False  # the edit has no preview until the clip is inverted
     reshapes: bool = False  # the edit changes the face's skin or shape; too many such edits smear the face
+    parts: tuple[str, ...] = ()  # of a loaded file: the names of all its tiles, which share one button
+    is_removed: bool = False  # the user has removed the file's button, which then shows only while it is on
 
 
 def _filter_tiles(section: str, group: str, noun: str, titles: dict[str, str]) -> list[Tile]:
@@ -45,7 +47,7 @@ _HAIR = {f"hair:{colour}": colour.title() for colour in ("blond", "red", "grey",
 FILTER_TILES = (
     *(replace(tile, low=1.0, high=1.0) for tile in _GLASSES),
     *(replace(tile, reshapes=True) for tile in _filter_tiles("Facial hair", "beard", "", _BEARDS)),
-    Tile("smooth", "Smooth", "Smooth skin", "Skin and lips"),
+    Tile("smooth", "Smooth", "Smooth skin", "Skin and lips", "smooth"),
     *_filter_tiles("Skin and lips", "lipstick", "lipstick", _LIPS),
     *_filter_tiles("Hair", "hair", "hair", _HAIR),
 )
@@ -58,6 +60,7 @@ GROUPS = {
     **dict.fromkeys(("feminine", "masculine"), "gender"),
     "beard_off": "beard",
 }
+TAKING_OFF = ("glasses_off", "beard_off")  # these edits remove what the person really wears
 DEFAULT_SHADES = {"lipstick:red": "lipstick"}  # tiles whose name leaves out their shade
 
 
@@ -84,19 +87,51 @@ def _generator_tile(name: str, is_style: bool) -> Tile:
     return replace(tile, reshapes=True, needs_run=name in NEED_INVERSION)
 
 
-def tiles_for_text(text: str, tiles: Sequence[Tile]) -> list[Tile]:
-    """Return a tile for each edit that a text asks for: one of ``tiles``, or a new one.
+def read_text(text: str, tiles: Sequence[Tile], chosen: Mapping[str, str]) -> tuple[Reading, list[str]]:
+    """Return the edits that a text adds, and the names of the tiles that it turns off.
+
+    A negation such as "no glasses" turns off the chosen tiles that it names. Only if there are none, it is an edit.
+
+    Args:
+        chosen: the group of each tile that is on, by its name.
 
     Raises:
         ConfigError: the text asks for no change, or for one that can't be made.
     """
     by_name = {tile.name: tile for tile in tiles}
-    return [_tile_for(request, by_name) for request in parse_text(text, edit_names(tiles)).requests]
+    reading = parse_text(text, edit_names(tiles))
+    added = []
+    turned_off = []
+    for request in reading.requests:
+        names = _chosen_for(request.negated, by_name, chosen) if request.negated else []
+        turned_off += names
+        if not names:
+            added.append(request)
+    return replace(reading, requests=added), turned_off
+
+
+def tiles_for_text(text: str, tiles: Sequence[Tile], chosen: Mapping[str, str] | None = None) -> list[Tile]:
+    """Return a tile for each edit that :func:`read_text` finds: one of ``tiles``, or a new one.
+
+    Raises:
+        ConfigError: the text asks for no change, or for one that can't be made.
+    """
+    by_name = {tile.name: tile for tile in tiles}
+    reading, _ = read_text(text, tiles, chosen or {})
+    return [_tile_for(request, by_name) for request in reading.requests]
 
 
 def edit_names(tiles: Sequence[Tile]) -> list[str]:
     """Return the names of the tiles that are edits of a run."""
     return [tile.name for tile in tiles if tile.has_run]
+
+
+def _chosen_for(request: Request, tiles: dict[str, Tile], chosen: Mapping[str, str]) -> list[str]:
+    """Return the names of the chosen tiles that show a request at any strength, or as any pair, beard or shade."""
+    tile = _tile_for(request, tiles)
+    if tile.group in (*WORN, *DYES) and request.edit not in TAKING_OFF:
+        return [name for name, group in chosen.items() if group == tile.group and name not in TAKING_OFF]
+    return [name for name in chosen if PERCENTAGE.sub("", name) in (tile.name, request.text)]
 
 
 def _tile_for(request: Request, tiles: dict[str, Tile]) -> Tile:

@@ -46,7 +46,7 @@ async def download_filter(filters: Sequence[Weighted], labels: Sequence[str], wo
     """Return a response with the filters as one file for ``tempcons apply``."""
     path = workspace.new_folder("downloads") / f"filter{SUFFIX}"
     data = await workspace.paint(lambda: save_filter(path, combine(filters)).read_bytes())
-    return download(data, f"{', '.join(labels)}{SUFFIX}", "application/octet-stream")
+    return download(data, f"{', '.join(dict.fromkeys(labels))}{SUFFIX}", "application/octet-stream")
 
 
 def jpeg_response(jpeg: bytes, **headers: str) -> web.Response:

@@ -4,7 +4,8 @@ import os
 import signal
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
 import pytest
@@ -23,28 +24,42 @@ def output_root(tmp_path_factory) -> Path:
 
 
 @pytest.fixture(scope="session")
-def address(tmp_path_factory, output_root) -> Iterator[str]:
-    """The address of a server whose runs are short. It must leave only results behind."""
+def serve(tmp_path_factory, output_root) -> Callable[[int], AbstractContextManager[str]]:
+    """Runs a server whose runs are short on a port, and gives its address. It must leave only results behind."""
     pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
     demo_clip()
-    folder = tmp_path_factory.mktemp("app")
-    temporary = tmp_path_factory.mktemp("temporary")
-    server_script = ROOT / "tests" / "helpers" / "page_server.py"
-    command = [sys.executable, server_script, "--port=0", f"output.root={output_root}", *QUICK]
-    environment = {
-        **os.environ,
-        "PYTHONPATH": os.pathsep.join([str(ROOT), os.environ["PYTHONPATH"]]),
-        "TMPDIR": str(temporary),
-    }
-    # Under nohup, the server would inherit that SIGHUP is ignored.
-    heed_hangup = (lambda: signal.signal(signal.SIGHUP, signal.SIG_DFL)) if os.name == "posix" else None
-    with subprocess.Popen(
-        command, preexec_fn=heed_hangup, cwd=folder, env=environment, stdout=subprocess.PIPE, text=True
-    ) as server:
-        assert server.stdout is not None
-        yield next(line.split()[1] for line in server.stdout if line.startswith("open "))
-        server.send_signal(getattr(signal, "SIGHUP", signal.SIGTERM))  # as a terminal that is closed does
-    assert not [*folder.iterdir(), *temporary.glob("tempcons-*")]
+
+    @contextmanager
+    def serve_on(port: int) -> Iterator[str]:
+        folder = tmp_path_factory.mktemp("app")
+        temporary = tmp_path_factory.mktemp("temporary")
+        server_script = ROOT / "tests" / "helpers" / "page_server.py"
+        command = [sys.executable, server_script, f"--port={port}", f"output.root={output_root}", *QUICK]
+        environment = {
+            **os.environ,
+            "PYTHONPATH": os.pathsep.join([str(ROOT), os.environ["PYTHONPATH"]]),
+            "TMPDIR": str(temporary),
+        }
+        # Under nohup, the server would inherit that SIGHUP is ignored.
+        heed_hangup = (lambda: signal.signal(signal.SIGHUP, signal.SIG_DFL)) if os.name == "posix" else None
+        with subprocess.Popen(
+            command, preexec_fn=heed_hangup, cwd=folder, env=environment, stdout=subprocess.PIPE, text=True
+        ) as server:
+            assert server.stdout is not None
+            try:
+                yield next(line.split()[1] for line in server.stdout if line.startswith("open "))
+            finally:
+                server.send_signal(getattr(signal, "SIGHUP", signal.SIGTERM))  # as a terminal that is closed does
+        assert not [*folder.iterdir(), *temporary.glob("tempcons-*")]
+
+    return serve_on
+
+
+@pytest.fixture(scope="session")
+def address(serve) -> Iterator[str]:
+    """The address of the server that the tests share."""
+    with serve(0) as shared:
+        yield shared
 
 
 @pytest.fixture(scope="module")

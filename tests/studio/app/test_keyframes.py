@@ -21,7 +21,7 @@ async def paint_and_save(server, clip, png):
         opened = await client.post("/clips", params={"name": clip.name}, data=clip.read_bytes())
         route = f"/clips/{(await opened.json())['clip']}"
         painted = await client.post(f"{route}/paint", params={"name": "a_frame_1.png"}, data=png)
-        tile = (await painted.json())["tile"]["name"]
+        tile = (await painted.json())["tiles"][0]["name"]
         marks = await client.get(f"{route}/keyframes", params={"with": tile})
         assert await marks.json() == {"keyframes": [1], "poor": []}
         assert (await client.post(f"{route}/save", params={"person": tile})).ok

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import cv2
 import pytest
-from app_page import LOW_WINDOW, RECORD_FRAMES, AppPage, changed
+from app_page import LOW_WINDOW, AppPage, changed
 from videos import demo_clip, encode, moving_square, read_all
 
 from tempcons.studio.filters.file import load_filter
@@ -173,7 +173,7 @@ def test_the_text_model_is_announced_and_no_text_is_lost_meanwhile(app):
 
     def answer(route) -> None:
         if state["is_here"]:
-            route.fulfill(json={"tiles": [tiles["glasses"]], "shown": True})
+            route.fulfill(json={"tiles": [tiles["glasses"]], "turned_off": [], "shown": True})
         elif route.request.url.endswith("&ask"):
             route.fulfill(json={"download_mb": 441, "notes": ["It is tried as a raw prompt"]})
         else:
@@ -190,7 +190,7 @@ def test_the_text_model_is_announced_and_no_text_is_lost_meanwhile(app):
         app.type_edit("bookish")
     app.page.fill("#text", "still typing")
     state["is_here"] = True
-    downloads[0].fulfill(json={"tiles": [tiles["goatee"]], "shown": True})
+    downloads[0].fulfill(json={"tiles": [tiles["goatee"]], "turned_off": [], "shown": True})
     app.page.locator("[data-edit=glasses][aria-pressed=true]").wait_for()
     app.page.unroute("**/words?*")
     assert app.chosen == ["glasses", "goatee"]
@@ -257,7 +257,7 @@ def test_save_now_writes_the_trimmed_video_which_can_be_deleted(app, tmp_path, o
     app.click("#delete")
     assert folder.exists(), "the first click only asks"
     with app.page.expect_response(lambda response: response.request.method == "DELETE"):
-        app.click("#delete")
+        app.page.get_by_role("button", name="Delete for good").click()
     assert not folder.exists()
     app.click("#show-trim")
     app.click("#show-span")
@@ -365,5 +365,5 @@ def test_a_reloaded_page_continues_and_asks_nobody_else(app, address):
     app.page.locator("#frame").wait_for()
     app.page.reload()
     app.page.locator("[data-edit=glasses][aria-pressed=true]").wait_for()
-    app.evaluate(f"() => {{ {RECORD_FRAMES} }}")
+    app.record_frames()
     assert all(request.startswith((address, "blob:")) for request in app.requests)

@@ -126,6 +126,18 @@ def test_a_tile_lands_on_the_person_who_was_clicked_just_before(browser, frames,
     assert changed(plain[:, 320:], browser.picture("sunglasses")[:, 320:]) > 1000
 
 
+def test_a_click_on_a_face_in_the_picture_chooses_that_person(browser, frames, tmp_path):
+    half = frames[:2, :, 160:480]
+    browser.open_file(encode(tmp_path / "two.mp4", np.concatenate([half, half[:, :, ::-1]], axis=2)))
+    browser.click("#faces rect:first-child")
+    browser.toggle("goatee")
+    browser.click("#frame", across=0.75)
+    browser.toggle("sunglasses")
+    assert browser.edits == [["goatee"], ["sunglasses"]]
+    browser.page.mouse.click(*browser.point("#frame", across=0.25), delay=1000)  # holding only shows the original
+    assert browser.page.get_by_role("button", name="Person 2", pressed=True).count() == 1
+
+
 def test_warnings_show_at_the_tile_and_a_10_bit_result_plays(browser, frames, tmp_path):
     grey = frames[:3, ..., [1, 1, 1]].astype(np.uint16) * 257
     browser.open_file(write_video(tmp_path / "grey.mp4", grey, VideoSettings(25, deep_as_hevc=True)))

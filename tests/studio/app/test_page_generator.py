@@ -105,7 +105,7 @@ def test_a_style_file_becomes_a_tile_that_a_run_saves(app, tmp_path, source, out
     style = tmp_path / "my ink.safetensors"
     save_file({"a": np.zeros(1)}, style, {"kind": "generator_difference"})
     app.upload("#filter-file", style)
-    app.message("my ink.safetensors has a damaged header").get_by_role("button").click()
+    app.message("my ink.safetensors is damaged").get_by_role("button").click()
     shutil.copyfile(asset_path("nada_sketch"), style)
     app.toggle("angry")
     app.upload("#filter-file", style)

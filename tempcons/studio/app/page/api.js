@@ -4,10 +4,20 @@ import { create } from "./dom.js";
 
 export const ENDED = "The program has ended. Start it again: tempcons app";
 
+let instance = null; // identifies the start of the program that served this page
+let handleRestart = null;
+export const onRestart = (handle) => (handleRestart = handle);
+
 export async function request(path, options) {
   const response = await fetch(path, options).catch(() => {
     throw new Error(ENDED);
   });
+  instance ??= response.headers.get("X-Instance");
+  if (instance !== response.headers.get("X-Instance")) {
+    handleRestart?.();
+    handleRestart = null; // other requests notice it too
+    await new Promise(() => {}); // the caller's state is void, so it never goes on
+  }
   if (!response.ok) throw Object.assign(new Error(await response.text()), { status: response.status });
   return response;
 }

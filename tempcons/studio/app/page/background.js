@@ -10,6 +10,7 @@ import { describeProgress } from "./waits.js";
 const POLL_MS = 1500;
 let held = null; // {clipId, socket}; it stays on the start page, for "Continue editing"
 const rows = new Map(); // of the running exports, by their clip's id
+let lastExports = []; // as the server listed them when it last answered
 
 function hold() {
   if (held?.clipId === store.clipId && held.socket.readyState <= WebSocket.OPEN) return;
@@ -45,7 +46,18 @@ function showExports(exports) {
 }
 
 export async function watchExports() {
-  for (; ; await sleep(POLL_MS)) if (!document.hidden) showExports(await get("/exports").catch(() => [])); // none once the program has ended
+  for (; ; await sleep(POLL_MS)) {
+    if (document.hidden) continue;
+    const exports = await get("/exports").catch(() => null);
+    lastExports = exports ?? lastExports;
+    showExports(exports ?? []); // none once the program has ended
+  }
+}
+
+// The names of the files that were being saved when the server last answered.
+export function unfinishedSaves() {
+  const others = lastExports.filter(({ clip, progress }) => progress && clip !== store.clipId);
+  return [...(store.clip?.run?.progress ? [store.clip] : []), ...others].map(({ name }) => name);
 }
 
 on("clip", hold);

@@ -4,7 +4,8 @@ import { get, post } from "./api.js";
 import { $, create, formatTime, sleep } from "./dom.js";
 import { showError, showMessage, whileBusy } from "./messages.js";
 import { pause, seek } from "./player.js";
-import { addTile, choices, frameCount, on, store, timeOf, turnOff, turnOn, wearers } from "./store.js";
+import { addTiles, choices, frameCount, on, store, timeOf, wearers } from "./store.js";
+import { choose, unchoose } from "./tiles.js";
 
 const REFRESH_MS = 400; // coverage is measured as frames are shown
 let shown = "", isDue = false;
@@ -24,9 +25,9 @@ function removeKeyframe(name, frame) {
   return whileBusy("Removing the keyframe…", async () => {
     const { tile } = await post(`/clips/${clipId}/unpaint?${new URLSearchParams({ with: name, id: frame })}`);
     if (clipId !== store.clipId) return;
-    if (!tile) return turnOff(name);
-    addTile(tile);
-    turnOn(store.tiles.get(tile.name), where);
+    if (!tile) return unchoose([name], where);
+    addTiles([tile]);
+    choose([tile.name], where);
   });
 }
 

@@ -5,7 +5,7 @@ import { $, onFile } from "./dom.js";
 import { paintingToExtend } from "./keyframes.js";
 import { showMessage, whileBusy } from "./messages.js";
 import { pause, player } from "./player.js";
-import { addTile, asksWho, canReset, choices, formatPerson, on, places, store } from "./store.js";
+import { addTiles, asksWho, canReset, choices, formatPerson, on, places, store } from "./store.js";
 import { choose } from "./tiles.js";
 
 export const isFilterFile = ({ name }) => name.endsWith(".safetensors");
@@ -16,11 +16,12 @@ export const isPicture = ({ name, type }) => type.startsWith("image/") || /\.(av
 // Upload a file, and turn its tile on for whoever was chosen when the upload began.
 async function add(path, file, extended = "") {
   const { clipId } = store, where = store.view === "start" || asksWho() ? null : places();
-  const answer = await upload(path, file, { with: extended }), { tile } = answer;
-  addTile(tile);
-  if (store.view === "camera" && !tile.is_filter) showMessage(`${tile.label} is a style, which needs a video or a photo.`);
-  else if (!where || clipId !== store.clipId) showMessage(`${tile.label} is loaded. You find it under “Your own”.`);
-  else choose(store.tiles.get(tile.name), where);
+  const answer = await upload(path, file, { with: extended });
+  const { tiles } = answer, [tile] = tiles;
+  addTiles(tiles);
+  if (store.view === "camera" && !tile.is_filter) showMessage(`${tile.title} is a style, which needs a video or a photo.`);
+  else if (!where || clipId !== store.clipId) showMessage(`${tile.title} is loaded. You find it under “Your own”.`);
+  else choose(tiles.map(({ name }) => name), where);
   return answer;
 }
 

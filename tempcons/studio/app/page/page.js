@@ -7,6 +7,7 @@ import { $, onFile, sleep } from "./dom.js";
 import { ask, clearMessages, showError, showMessage, whileBusy } from "./messages.js";
 import { addPaint, isFilterFile, isPicture, loadFilter } from "./own_filters.js";
 import { player, seek, togglePlay } from "./player.js";
+import { showLosses } from "./restart.js";
 import { listResults } from "./results.js";
 import { canRedo, canReset, canUndo, emit, enter, forgetSaved, on, redo, reset, saved, store, undo } from "./store.js";
 import "./people.js";
@@ -53,10 +54,15 @@ async function resume() {
   try {
     if (saved()) await showFile(saved());
   } catch (error) {
-    if (error.status !== 404) return showError(error);
-    forgetSaved(); // the file was closed, or the program restarted
-    showView();
+    if (error.status === 404) leaveClosedFile();
+    else showError(error);
   }
+}
+
+function leaveClosedFile() {
+  showMessage(`${saved().name} is no longer open, and its unsaved edits are lost. Drop it again.`);
+  forgetSaved();
+  enter("start");
 }
 
 async function watch(clip) {
@@ -70,10 +76,9 @@ async function watch(clip) {
       closeError?.();
       closeError = null;
     } catch (error) {
-      closeError ??= showError(error);
-      if (error.status !== 404) continue;
-      forgetSaved();
-      enter("start");
+      if (store.clip !== clip) return;
+      if (error.status === 404) leaveClosedFile();
+      else closeError ??= showError(error);
     }
   }
 }
@@ -141,14 +146,17 @@ for (const type of ["pointerup", "pointercancel", "keyup", "blur"]) addEventList
 // Keyboard
 
 const isTyping = ({ target }) => target.matches?.("input:not([type=range]), dialog *");
+// The field for words is empty once its edit is made, and so has nothing of its own to undo.
+const hasOwnUndo = (event) => (event.target === $("text") ? $("text").value !== "" : isTyping(event));
+const isUndoKey = (event) => (event.ctrlKey || event.metaKey) && /^[zy]$/i.test(event.key) && !hasOwnUndo(event);
 const isPlayKey = (event) => event.key === " " && store.view === "file" && !store.clip.photo && !isTyping(event);
 
 addEventListener("keydown", (event) => {
-  if (store.view === "start" || isTyping(event)) return;
-  const key = event.key.toLowerCase(), hasControl = event.ctrlKey || event.metaKey;
+  if (store.view === "start" || (isTyping(event) && !isUndoKey(event))) return;
+  const key = event.key.toLowerCase();
   if (isPlayKey(event)) event.repeat || togglePlay(); // also on a focused tile, which Enter toggles
   else if (key === "enter" && event.target === $("compare")) compare(true);
-  else if (hasControl && (key === "z" || key === "y")) CLICKS[key === "y" || event.shiftKey ? "redo" : "undo"]();
+  else if (isUndoKey(event)) CLICKS[key === "y" || event.shiftKey ? "redo" : "undo"]();
   else if (/^arrow(left|right)$/.test(key) && store.view === "file" && !event.altKey && event.target.type !== "range") {
     seek(player.frame + (key === "arrowleft" ? -1 : 1));
   } else return;
@@ -163,5 +171,6 @@ const { tiles, baked, results } = await get("/tiles");
 for (const tile of tiles) store.tiles.set(tile.name, { ...tile, isBaked: baked.includes(tile.name) });
 $("folder").textContent = results;
 enter("start");
+showLosses();
 watchExports();
 await resume();

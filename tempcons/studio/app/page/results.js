@@ -2,12 +2,14 @@
 
 import { get, request } from "./api.js";
 import { $, create } from "./dom.js";
-import { showError } from "./messages.js";
+import { showError, showMessage } from "./messages.js";
+import { on } from "./store.js";
 
 const { keepInStep, seekTo } = window; // from in_step.js, which the report uses too
 const before = $("before"), after = $("after");
 let shown = null; // the result in the dialog
 let offset = 0; // seconds of the original before the saved part
+let closeQuestion = null; // whether to delete the shown result
 
 const COPY_NOTE = "Not every browser plays this file's format, so a copy is made to show here. The download has the full quality.";
 
@@ -29,8 +31,9 @@ export function showResult(result, original) {
   Object.assign($("save"), { href: result.file, download: result.name });
   $("command").textContent = result.command;
   $("command").parentElement.hidden = !result.command;
-  $("delete").textContent = "Delete";
+  closeQuestion?.();
   showReport(result);
+  $("result").append($("messages")); // nothing outside of a modal dialog can be clicked
   if (!$("result").open) $("result").showModal();
 }
 
@@ -60,9 +63,13 @@ function createEntry(result) {
   return create("li", {}, create("button", { onclick: () => showResult(result) }, ...parts));
 }
 
-// The first click asks, the second deletes.
+// The answer is a button in another place, which a double click can't hit.
+function askToDelete() {
+  const action = { label: "Delete for good", run: () => deleteShown().catch(showError) };
+  closeQuestion = showMessage(`Delete ${stem(shown.name)}? This can't be undone.`, { action });
+}
+
 async function deleteShown() {
-  if ($("delete").textContent === "Delete") return void ($("delete").textContent = "Delete for good?");
   const { id } = shown;
   $("result").close();
   await request(`/finished/${encodeURIComponent(id)}`, { method: "DELETE" });
@@ -91,10 +98,13 @@ function follow() {
 for (const type of ["pause", "seeking"]) after.addEventListener(type, () => before.hidden || seekTo(before, after.currentTime + offset));
 before.addEventListener("error", () => showOriginal(false)); // not every browser plays every file
 $("beside").addEventListener("click", () => showOriginal(before.hidden));
-$("delete").addEventListener("click", () => deleteShown().catch(showError));
+$("delete").addEventListener("click", askToDelete);
 $("close-result").addEventListener("click", () => $("result").close());
 $("result").addEventListener("close", () => {
   if ($("result").open) return; // another result has been opened since
+  closeQuestion?.();
+  $("exports").after($("messages"));
   after.pause();
   showOriginal(false);
 });
+on("view", () => $("result").close());

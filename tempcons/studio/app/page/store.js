@@ -2,7 +2,8 @@
 // "view" (another file, the camera or the start page), "clip" (news from the server), "tiles", "edit", "notes",
 // "commit" (an edit is finished), "compare", "frame" (the player moved) and "camera-face" (there is one for the tiles).
 
-const STORAGE_KEY = "tempcons-page"; // a reloaded page continues where it was
+const STORAGE_KEY = "tempcons-page"; // in the storage of this tab alone; a reloaded page continues where it was
+const MAX_STORED_STEPS = 200; // of the history; the storage is small
 const MAX_RESHAPING = 3; // edits of the skin and the shape; more of them smear the mouth
 export const EVERYBODY = "all";
 
@@ -31,7 +32,8 @@ export function on(types, listener) {
 // People and their edits
 
 export const places = () => (store.who === EVERYBODY ? store.clip.faces.map(({ place }) => place) : [store.who]);
-const choicesOf = (place) => store.edit.people[place] ?? [];
+export const choicesOf = (place) => store.edit.people[place] ?? [];
+export const tileOf = ({ name }) => store.tiles.get(name);
 export const wearers = (name) => places().filter((place) => choicesOf(place).some((choice) => choice.name === name));
 // The edits that all of the shown people have.
 export const choices = () => choicesOf(places()[0]).filter(({ name }) => wearers(name).length === places().length);
@@ -53,7 +55,6 @@ function conflict(first, second) {
 
 // Turn a tile on, and those that don't go with it off. Returns the tile that had to make room, if any.
 export function turnOn(tile, where) {
-  const tileOf = ({ name }) => store.tiles.get(name);
   let dropped = null;
   updateChoices((before) => {
     const list = before.filter((choice) => choice.name !== tile.name && !conflict(tileOf(choice), tile));
@@ -62,14 +63,10 @@ export function turnOn(tile, where) {
     if (reshaping.length > MAX_RESHAPING) dropped = reshaping[0];
     return list.filter((choice) => choice !== dropped);
   }, where);
-  commit();
   return dropped && tileOf(dropped);
 }
 
-export function turnOff(name) {
-  updateChoices((list) => list.filter((choice) => choice.name !== name));
-  commit();
-}
+export const turnOff = (names, where) => updateChoices((list) => list.filter(({ name }) => !names.includes(name)), where);
 
 export const setStrength = (name, strength) => updateChoices((list) => list.map((choice) => (choice.name === name ? { name, strength } : choice)));
 
@@ -88,9 +85,11 @@ export function setNotes(notes) {
 
 export const isPrompt = (tile) => tile.isAdded && !tile.is_filter && tile.group !== "style";
 
-export function addTile(tile) {
-  if (store.tiles.has(tile.name)) return;
-  store.tiles.set(tile.name, { ...tile, isAdded: true });
+// A loaded filter is a tile for each of its parts, such as its glasses and its hair colour. They share one button.
+export const partsOf = (tile) => (tile.parts.length ? tile.parts : [tile.name]);
+
+export function addTiles(tiles) {
+  for (const tile of tiles) store.tiles.set(tile.name, { ...(tileOf(tile) ?? { isAdded: true }), ...tile });
   emit("tiles");
 }
 
@@ -117,7 +116,7 @@ export const canUndo = () => past.length > 0;
 export const canRedo = () => future.length > 0;
 export const canReset = () => editQuery().size > 0 || store.edit.trim !== null;
 
-// Record a finished change for undo.
+// Record a finished change as one step for undo.
 export function commit() {
   const snapshot = JSON.stringify(store.edit);
   if (snapshot !== present) [past, future, present] = [[...past, present], [], snapshot];
@@ -144,22 +143,23 @@ export function reset() {
 function announce() {
   if (store.view === "file") {
     const { clipId, who, edit } = store, added = [...store.tiles.values()].filter(({ isAdded }) => isAdded);
-    localStorage.setItem(STORAGE_KEY, JSON.stringify({ clipId, who, edit, added, defaultTrim: store.clip.defaultTrim }));
+    const { name, defaultTrim } = store.clip, history = { past: past.slice(-MAX_STORED_STEPS), future };
+    sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ clipId, name, who, edit, added, defaultTrim, history }));
   }
   emit("commit");
 }
 
 // Views
 
-export const saved = () => JSON.parse(localStorage.getItem(STORAGE_KEY));
-export const forgetSaved = () => localStorage.removeItem(STORAGE_KEY);
+export const saved = () => JSON.parse(sessionStorage.getItem(STORAGE_KEY));
+export const forgetSaved = () => sessionStorage.removeItem(STORAGE_KEY);
 
 // Show a file or the camera, with a history of its own. Nothing carries over but the user's own filters and styles.
-export function enter(view, { clipId = null, clip = null, who = "", edit = blankEdit(), added = [] } = {}) {
+export function enter(view, { clipId = null, clip = null, who = "", edit = blankEdit(), added = [], history = { past: [], future: [] } } = {}) {
   for (const tile of store.tiles.values()) if (isPrompt(tile)) store.tiles.delete(tile.name);
-  for (const tile of added) store.tiles.set(tile.name, tile);
+  for (const tile of added) if (!tileOf(tile)) store.tiles.set(tile.name, tile);
   Object.assign(store, { view, clipId, clip, who, edit, notes: {} });
-  [past, future, present] = [[], [], JSON.stringify(edit)];
+  [past, future, present] = [history.past, history.future, JSON.stringify(edit)];
   for (const type of ["view", "tiles", "edit"]) emit(type);
   if (clip) emit("clip");
   announce();

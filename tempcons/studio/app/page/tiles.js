@@ -2,8 +2,10 @@
 
 import { request } from "./api.js";
 import { $, create, icon } from "./dom.js";
-import { showMessage } from "./messages.js";
-import { asksWho, choices, commit, currentFace, formatPerson, isPrompt, on, places, setStrength, store, turnOff, turnOn, wearers } from "./store.js";
+import { showError, showMessage } from "./messages.js";
+import {
+  asksWho, choices, commit, currentFace, formatPerson, isPrompt, on, partsOf, places, setStrength, store, turnOff, turnOn, wearers,
+} from "./store.js";
 import { keepOneTabStop } from "./tile_keys.js";
 import { formatMinutes } from "./waits.js";
 
@@ -19,18 +21,39 @@ const observer = new IntersectionObserver((entries) => {
   loadPictures();
 });
 
-export function choose(tile, where) {
-  const dropped = turnOn(tile, where);
-  if (dropped) showMessage(`${dropped.label} was turned off: more than three changes of the face would smear it.`, { kind: "brief" });
+const isWorn = (tile) => partsOf(tile).some((name) => wearers(name).length);
+
+// Turn tiles on by their names, as one step for undo.
+export function choose(names, where) {
+  for (const name of names) {
+    const dropped = turnOn(store.tiles.get(name), where);
+    if (dropped) showMessage(`${dropped.label} was turned off: more than three changes of the face would smear it.`, { kind: "brief" });
+  }
+  commit();
+}
+
+export function unchoose(names, where) {
+  turnOff(names, where);
+  commit();
+}
+
+// Take a loaded file off everybody, and hide its tile. The server keeps the file, for undo and for other tabs.
+async function removeTile(name) {
+  await request(`/filters/${encodeURIComponent(name)}`, { method: "DELETE" });
+  const tile = store.tiles.get(name);
+  tile.is_removed = true;
+  unchoose(tile.parts, Object.keys(store.edit.people));
 }
 
 function showTiles() {
-  const known = new Map(buttons().map((button) => [button.dataset.edit, button]));
+  const known = new Map(buttons().map((button) => [button.dataset.edit, button.parentElement]));
+  const isCurrent = (tile) => known.get(tile.name)?.querySelector("span").textContent === tile.title; // a file may come again, renamed
+  const cellOf = (tile) => (isCurrent(tile) ? known.get(tile.name) : createCell(tile));
   observer.disconnect();
   inView.clear();
   const sections = SECTIONS.map((title) => {
-    const tiles = [...store.tiles.values()].filter(({ section }) => section === title);
-    const grid = create("div", { className: "grid" }, ...tiles.map((tile) => known.get(tile.name) ?? createTile(tile)));
+    const tiles = [...store.tiles.values()].filter((tile) => tile.section === title && partsOf(tile)[0] === tile.name);
+    const grid = create("div", { className: "grid" }, ...tiles.map(cellOf));
     return create("section", {}, create("h2", {}, title), grid, create("p", { className: "notes", role: "status" }));
   });
   $("tiles").replaceChildren(...sections);
@@ -39,12 +62,17 @@ function showTiles() {
   showChoices();
 }
 
-function createTile(tile) {
+const labelOf = (tile) => (tile.parts.length ? tile.title : tile.label); // a part's label would name only that part
+
+function createCell(tile) {
   const picture = create("img", { alt: "", src: BLANK }), title = create("span", {}, tile.title);
-  const button = create("button", { className: "tile", title: tile.label, ariaLabel: tile.label }, picture, title, create("small"));
+  const button = create("button", { className: "tile", ariaLabel: labelOf(tile) }, picture, title, create("small"));
   button.dataset.edit = tile.name;
-  button.addEventListener("click", () => (button.ariaPressed === "true" ? turnOff(tile.name) : choose(tile)));
-  return button;
+  button.addEventListener("click", () => (button.ariaPressed === "true" ? unchoose : choose)(partsOf(tile)));
+  if (!tile.parts.length) return create("div", {}, button);
+  const onclick = () => removeTile(tile.name).catch(showError), label = `Remove ${tile.title}`;
+  button.addEventListener("keydown", ({ key }) => ["Delete", "Backspace"].includes(key) && onclick());
+  return create("div", {}, button, create("button", { className: "remove", title: label, ariaLabel: label, tabIndex: -1, onclick }, icon("close")));
 }
 
 function showAvailable() {
@@ -56,7 +84,8 @@ function showAvailable() {
   for (const button of buttons()) {
     const tile = store.tiles.get(button.dataset.edit);
     button.hidden = store.view === "camera" ? !tile.is_filter : lacks.includes(tile.name);
-    button.hidden ||= tile.group === "paint" && tile.name !== lastPainting.name && !wearers(tile.name).length;
+    button.hidden ||= (tile.is_removed || (tile.group === "paint" && tile.name !== lastPainting.name)) && !isWorn(tile);
+    button.parentElement.hidden = button.hidden;
     showWait(button, tile);
   }
   for (const section of $("tiles").children) {
@@ -69,7 +98,7 @@ function showAvailable() {
 function showWait(button, tile) {
   const [mark, explanation] = describeWait(tile);
   if (button.lastChild.textContent !== mark) button.lastChild.textContent = mark;
-  button.title = mark ? `${tile.label}: ${explanation}` : tile.label;
+  button.title = mark ? `${labelOf(tile)}: ${explanation}` : labelOf(tile);
 }
 
 function describeWait(tile) {
@@ -88,7 +117,8 @@ function describeWait(tile) {
 function showNotes() {
   for (const section of $("tiles").children) {
     const lines = [...section.querySelectorAll(".tile")].flatMap((button) => {
-      const name = button.dataset.edit, notes = new Set(wearers(name).flatMap((place) => store.notes[place]?.[name] ?? []));
+      const notesOf = (name) => wearers(name).flatMap((place) => store.notes[place]?.[name] ?? []);
+      const notes = new Set(partsOf(store.tiles.get(button.dataset.edit)).flatMap(notesOf));
       button.classList.toggle("warns", notes.size > 0);
       return [...notes].map((note) => `${button.ariaLabel}: ${note}`);
     });
@@ -101,8 +131,8 @@ function showNotes() {
 function showChoices() {
   const chosen = choices();
   for (const button of buttons()) {
-    const count = wearers(button.dataset.edit).length;
-    button.ariaPressed = count === places().length || (count ? "mixed" : false);
+    const parts = partsOf(store.tiles.get(button.dataset.edit)), count = parts.flatMap(wearers).length;
+    button.ariaPressed = count === parts.length * places().length || (count ? "mixed" : false);
   }
   const rows = [...$("sliders").children];
   if (rows.map((row) => row.dataset.edit).join("+") !== chosen.map(({ name }) => name).join("+")) {
@@ -122,7 +152,7 @@ function createSlider({ name, label, low, high }) {
   const input = create("input", { type: "range", min: low, max: high, step: 0.05, ariaLabel: label });
   input.addEventListener("input", () => setStrength(name, Number(input.value)));
   input.addEventListener("change", commit);
-  const remove = create("button", { className: "plain", ariaLabel: `Turn off ${label}`, onclick: () => turnOff(name) }, icon("close"));
+  const remove = create("button", { className: "plain", ariaLabel: `Turn off ${label}`, onclick: () => unchoose([name]) }, icon("close"));
   const strength = low < high ? [input, create("output")] : [create("small", {}, "on")]; // an accessory has none
   const row = create("div", { className: "slider" }, create("span", { title: label }, label), ...strength, remove);
   row.dataset.edit = name;
@@ -136,7 +166,7 @@ let cameraFaces = 0;
 const isLoading = { filters: false, generator: false };
 
 function pictureUrl(tile) {
-  const face = currentFace(), edit = [{ name: tile.name, strength: Math.min(1, tile.high) }];
+  const face = currentFace(), edit = partsOf(tile).map((name) => ({ name, strength: Math.min(1, tile.high) }));
   if (store.view === "camera") return cameraFace && `/camera/face?${new URLSearchParams({ person: formatPerson(edit), n: cameraFace })}`;
   const learned = tile.needs_run && face?.whole ? "&learned" : ""; // until then, its picture is the unedited face
   return face && `/clips/${store.clipId}/face?${new URLSearchParams({ id: face.poster, person: formatPerson(edit, face.place) })}${learned}`;
