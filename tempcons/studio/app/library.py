@@ -97,7 +97,7 @@ class Library:
                 tile = replace(tile, low=1.0, high=1.0)
             self.tiles[name] = tile
             layers = tuple(layer for layer in filter_.layers if _group_of(layer) == group)
-            self._user_filters[name] = replace(filter_, layers=layers)
+            self._user_filters[name] = replace(filter_, name=tile.label, layers=layers)
         return [self.tiles[name] for name in names]
 
     def add_painting(self, painting: Painting, source: Path) -> Tile:

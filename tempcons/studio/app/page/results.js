@@ -66,7 +66,7 @@ function createEntry(result) {
 // The answer is a button in another place, which a double click can't hit.
 function askToDelete() {
   const action = { label: "Delete for good", run: () => deleteShown().catch(showError) };
-  closeQuestion = showMessage(`Delete ${stem(shown.name)}? This can't be undone.`, { action });
+  closeQuestion = showMessage(`Delete “${stem(shown.name)}”? This can't be undone.`, { action });
 }
 
 async function deleteShown() {
