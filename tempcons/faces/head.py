@@ -45,6 +45,8 @@ class Head:
     light: np.ndarray  # (3,) mean colour of the visible face, above 0
     masks: Masks
     frame_id: int = 0  # set by the renderer, for layers that belong to one clip
+    # (MASK_PX, MASK_PX) float32 on the wide crop: how far each pixel belongs to another head. None if none is near.
+    foreign: np.ndarray | None = None
 
     @cached_property
     def pose(self) -> Pose:

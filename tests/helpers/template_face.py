@@ -22,6 +22,7 @@ def geometry_of(aligned, points=None, masks=(1, 0, 0, 0), worn=(False, False, Fa
         quads=np.stack(list(map(head_quad, points))),
         light=np.full((count, 3), 150.0),
         encoded_masks=np.fromiter([png] * count, object),
+        encoded_foreign=np.fromiter([np.zeros(0, np.uint8)] * count, object),
         tracks=np.searchsorted(aligned.cuts, aligned.frame_ids, "right"),
         people=np.searchsorted(aligned.cuts, aligned.frame_ids, "right"),
         worn=np.broadcast_to(worn, (count, 3)),

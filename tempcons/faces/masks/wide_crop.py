@@ -11,7 +11,7 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import sample
-from tempcons.faces.crop import corners, side_px, source_to_crop
+from tempcons.faces.crop import corners, crop_to_source, side_px, source_to_crop
 from tempcons.faces.head import MASK_PX, Head
 from tempcons.faces.masks import parsing
 from tempcons.faces.masks.parsing import WideMasks
@@ -29,12 +29,12 @@ class WideCrop:
     quad: np.ndarray  # (4, 2) the crop's corners in frame pixels
     pixels: np.ndarray  # (MASK_PX, MASK_PX, 3) uint8
     in_frame: np.ndarray  # (MASK_PX, MASK_PX) float32: 0 where the crop lies outside the frame
-    masks: WideMasks
+    masks: WideMasks  # without the parts of other heads
 
     @classmethod
     def from_frame(cls, head: Head, frame: FrameBuffer, side: int = MASK_PX) -> WideCrop:
         """Crop and parse the surroundings of a head; at a smaller ``side`` in px, that is faster and coarser."""
-        quad = wide_quad(head)
+        quad = wide_quad(head.quad, head.pose.scale)
         pixels, in_frame = read_crop(frame, quad)
         # What lies outside the frame is cut off first, so that a close-up loses no resolution.
         left, top, width, height = cv2.boundingRect((in_frame > 0).view(np.uint8))
@@ -45,13 +45,27 @@ class WideCrop:
         masks = cv2.split(parsing.parse(parsing.load_parser(len(WideMasks._fields), side), square))
         border = y, cut - y, x, cut - x, cv2.BORDER_REPLICATE
         padded = (cv2.copyMakeBorder(cv2.resize(mask, (size, size)), *border) for mask in masks)
-        return cls(quad, pixels, in_frame, WideMasks(*padded))
+        return cls(quad, pixels, in_frame, _own_parts(WideMasks(*padded), head.foreign))
 
 
-def wide_quad(head: Head) -> np.ndarray:
-    """Return the corners (4, 2) of the wide crop around a head."""
-    centre = head.quad.mean(0) + np.array([0, DROP * head.pose.scale])
-    return corners(centre, np.array([HALF_SIDE * head.pose.scale, 0]))
+def _own_parts(masks: WideMasks, foreign: np.ndarray | None) -> WideMasks:
+    """Leave the parts of other heads out of the masks."""
+    if foreign is None:
+        return masks
+    parts = "face", "hair", "glasses", "skin", "headwear"
+    return masks._replace(**{part: getattr(masks, part) * (1 - foreign) for part in parts})
+
+
+def wide_quad(quad: np.ndarray, scale: float) -> np.ndarray:
+    """Return the corners (4, 2) of the wide crop, given those of the head crop and the eye distance in px."""
+    centre = quad.mean(0) + np.array([0, DROP * scale])
+    return corners(centre, np.array([HALF_SIDE * scale, 0]))
+
+
+def from_wide_crop(mask: np.ndarray, wide: np.ndarray, quad: np.ndarray, size: int = MASK_PX) -> np.ndarray:
+    """Resample a mask (MASK_PX, MASK_PX) of the wide crop at the corners ``wide`` to another crop (size, size)."""
+    matrix = source_to_crop(quad, size) @ np.vstack([crop_to_source(wide, MASK_PX), [0, 0, 1]])
+    return cv2.warpAffine(mask, matrix, (size, size), borderMode=cv2.BORDER_REPLICATE)
 
 
 def area(mask: np.ndarray, half_side: float = CROP_HALF_SIDE) -> float:

@@ -12,6 +12,8 @@ import cv2
 import numpy as np
 
 from tempcons.faces.head import MASK_PX, Head, Masks
+from tempcons.faces.masks.ownership import without_foreign
+from tempcons.faces.masks.wide_crop import from_wide_crop, wide_quad
 from tempcons.faces.mesh_detection import MeshDetection, Parser, log_colours
 from tempcons.faces.mesh_tracking import Measurement, MeshSmoother, correct_yaw, head_quad, track_step
 from tempcons.faces.template import load_template
@@ -34,6 +36,7 @@ class _Observation:
     weight_sum: np.ndarray
     # Corrections of the lids. They are added after smoothing, so that a blink neither lags nor moves the whole head.
     lid_offsets: np.ndarray
+    foreign: np.ndarray | None  # see ``Head.foreign``
 
 
 class HeadTracker:
@@ -53,17 +56,24 @@ class HeadTracker:
         """The expected mesh (468, 3) in the next frame; valid after the first detection."""
         return self._smoother.latest
 
-    def add(self, detection: MeshDetection) -> list[Head]:
-        """Add the next frame, and return the head of the frame ``lag`` frames earlier, if there is one."""
+    def add(self, detection: MeshDetection, foreign: np.ndarray | None = None) -> list[Head]:
+        """Add the next frame, and return the head of the frame ``lag`` frames earlier, if there is one.
+
+        Args:
+            foreign: the frame's :func:`~tempcons.faces.masks.ownership.foreign_mask`.
+        """
         quad = head_quad(detection.measurement.points)
         crop = detection.image.mask_crop(quad)
         masks, outline = self.parser(detection, quad, crop)
         measurement = correct_yaw(detection.measurement, outline)
+        if foreign is not None:
+            wide = wide_quad(quad, load_template().pose_of(detection.measurement.points).scale)
+            masks = without_foreign(masks, outline, from_wide_crop(foreign, wide, quad))
         weights = masks[..., 0].ravel() + np.float32(1e-3)
         light = (weights @ crop.reshape(-1, 3).astype(np.float32) / weights.sum() + 1).astype(np.float64)
         sums = masks.copy(), np.ones((MASK_PX, MASK_PX), np.float32)
         crops = detection.image.flow_crop(quad), log_colours(crop)
-        new = _Observation(measurement, quad, light, *crops, masks, *sums, detection.lid_offsets())
+        new = _Observation(measurement, quad, light, *crops, masks, *sums, detection.lid_offsets(), foreign)
         step = None
         if self._recent:
             old = self._recent[-1]
@@ -98,7 +108,9 @@ class HeadTracker:
             masks = Masks(*(np.rint(factor * channel) / 255 for channel in cv2.split(observation.mask_sum)))
             points = meshes[index] + observation.lid_offsets
             confidence = observation.measurement.confidence
-            heads.append(Head(points, velocity, confidence, observation.quad, observation.light, masks))
+            foreign = None if observation.foreign is None else np.rint(255 * observation.foreign) / 255
+            head = Head(points, velocity, confidence, observation.quad, observation.light, masks, foreign=foreign)
+            heads.append(head)
         return heads
 
 

@@ -1,12 +1,13 @@
 """One face, from its detection until it is lost."""
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 import numpy as np
 
 from tempcons.faces.detection import Detection
 from tempcons.faces.head import Head, TrackedHead
+from tempcons.faces.masks.ownership import foreign_mask
 from tempcons.faces.mesh_detection import MeshDetection, detect_mesh, find_mesh
 from tempcons.faces.mesh_tracking import LOST, Measurement
 from tempcons.faces.tracking.appearance import is_replaced
@@ -76,12 +77,17 @@ class Track:
             return False
         return is_replaced(self._previous, self.last)
 
-    def deliver(self, heads: list[TrackedHead]) -> None:
-        """Queue the current frame's list ``heads``. This track's head joins it once it is smoothed, maybe later."""
+    def deliver(self, heads: list[TrackedHead], frame: FrameBuffer, others: Sequence[MeshDetection]) -> None:
+        """Queue the current frame's list ``heads``. This track's head joins it once it is smoothed, maybe later.
+
+        Args:
+            others: all other faces in the frame, whether they are selected or not.
+        """
         if self.output:
             self._pending.append(heads)
             self._missed_at_delivery = self.missed
-            self._emit(self.output[0], self.output[1].add(self.last))
+            foreign = foreign_mask(frame, self.last.measurement.points, [face.measurement.points for face in others])
+            self._emit(self.output[0], self.output[1].add(self.last, foreign))
 
     def flush(self) -> None:
         """Deliver the buffered heads, up to the last frame in which the face was seen, and end the output."""

@@ -102,7 +102,7 @@ class Tracker:
                 faces = {track.person: track.face for track in self._tracks}
                 self._selector.update(faces, frame, partial(_rest_of_scene, frame, later))
             pending.append([])
-            self._deliver(pending[-1])
+            self._deliver(pending[-1], frame)
             if len(pending) > self.lag:
                 yield pending.popleft()
         self._end(self._tracks)
@@ -168,7 +168,7 @@ class Tracker:
             candidates = candidates or search_thoroughly(frame, self.quarters, CONFIDENT if self.people else 0.0)
         return [candidate.mesh for candidate in candidates]
 
-    def _deliver(self, heads: list[TrackedHead]) -> None:
+    def _deliver(self, heads: list[TrackedHead], frame: FrameBuffer) -> None:
         for track in self._tracks:
             if self.choice.face != "all" and track.person != self._selector.person:
                 track.flush()
@@ -176,7 +176,7 @@ class Tracker:
                 track.output = len(self.people), HeadTracker(self.parser(), self.fps, self.lag)
                 self.people.append(track.person)
                 self.appearances.append(appearance_descriptor(track.last))
-            track.deliver(heads)
+            track.deliver(heads, frame, [other.last for other in self._tracks if other is not track])
         visible = [track for track in self._tracks if not track.missed]
         self.shows_others.append(bool(visible) and not any(track.output for track in visible))
 

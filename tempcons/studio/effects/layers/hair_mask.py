@@ -68,6 +68,8 @@ class HairCrop:
         beard = cv2.blur(silhouette(transform(to_crop, head.pose.to_image(BEARD)[:, :2]), face.shape), (3, 3))
         beard *= np.interp(abs(head.pose.view[0]), TURNED, (1, 0))  # in profile, long hair shows below the chin
         is_open = (1 - beard) * (1 - face * face) * (1 - opacity(2 * masks.occluder + occluder))
+        own = 1 if head.foreign is None else 1 - head.foreign
+        is_open *= own
         # In the open background and next to an object, a trace of hair is more likely a dark line or a handle.
         doubt = (np.square(masks.background**2) + 4 * cv2.blur(masks.occluder, (GAP, GAP))).clip(0, 1)
         probability *= 1 - doubt * (1 - opacity(probability))
@@ -78,7 +80,7 @@ class HairCrop:
         hanging = cv2.dilate(opacity(probability), np.ones((2 * GAP, 1), np.uint8), anchor=(0, 2 * GAP - 1))
         reach = is_free * _spread(hanging, REACH)
         surroundings = 1 - _spread(opacity(probability + face + masks.skin), GAP) * (1 - opacity(masks.occluder))
-        return cls(wide.quad, probability, nearby, reach, surroundings, headwear)
+        return cls(wide.quad, probability, nearby, reach, surroundings * own, headwear)
 
     @property
     def maps(self) -> np.ndarray:

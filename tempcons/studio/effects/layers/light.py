@@ -23,7 +23,8 @@ def estimate_light(head: Head, frame: FrameBuffer) -> tuple[np.ndarray, bool]:
     cast = (hue / SKIN_HUE) ** COLOUR_CAST if has_colour else hue
     # Only the surroundings distinguish dark skin in bright light from light skin in dim light. They may contain nothing
     # white, but a colourful object reflects nearly all of one primary, so the brightest channel is used.
-    brightest = np.percentile((read_crop(frame, wide_quad(head))[0] / np.maximum(cast, 1)).max(2), 99.5)
+    surroundings, _ = read_crop(frame, wide_quad(head.quad, head.pose.scale))
+    brightest = np.percentile((surroundings / np.maximum(cast, 1)).max(2), 99.5)
     return ILLUMINATION / np.clip(brightness / (brightest + 1), *SKIN_ALBEDO) * cast / hue, has_colour
 
 

@@ -21,28 +21,17 @@ from tempcons.faces.head import MASK_PX, Head
 from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.pose import BROWS_Y
 from tempcons.faces.raster import silhouette
+from tempcons.faces.skull import skull_points
 from tempcons.faces.template import load_template
 from tempcons.video.buffer import FrameBuffer
 
-# The skull is an ellipsoid with this centre and these radii, in head coordinates.
-SKULL_CENTRE = np.array([0, -0.3, 1.15])
-SKULL_RADII = np.array([1.1, 1.3, 1.35])
+SKULL = skull_points(33, 48)
 SIDEBURNS_Y = 0.1, 0.35  # hair-coloured pixels are removed below the ears' top, down to these heights
 HAIR_MARGIN = 0.3  # how far the generator's halo extends beyond the source's hair
 SPARSE = 0.35  # fraction of the background that shows through short hair
 SMOOTHING = 0.05  # sigma of the blur on masks that are computed from colours
 # EDGE is the blur of the skull's outline. The rendered scalp may end up to RIM inside that outline.
 EDGE, RIM = 0.012, 0.2
-
-
-def _skull_points() -> np.ndarray:
-    """Return points (N, 3) on the skull's ellipsoid, in head coordinates."""
-    latitude, longitude = np.meshgrid(np.linspace(0, np.pi, 33), np.linspace(0, 2 * np.pi, 48))
-    sphere = [np.sin(latitude) * np.cos(longitude), np.cos(latitude), np.sin(latitude) * np.sin(longitude)]
-    return SKULL_CENTRE + SKULL_RADII * np.stack(sphere, axis=2).reshape(-1, 3)
-
-
-SKULL = _skull_points()
 
 
 @dataclass(frozen=True)

@@ -1,0 +1,140 @@
+"""Which of several heads a pixel belongs to.
+
+The parsers find hair and skin, but don't say whose. So each pixel goes to the head with the shortest geodesic distance,
+in which an image edge counts as a long way. Where no edge separates two heads, they meet halfway. This needs no
+network, so it serves both parsers. Lengths are in eye distances.
+
+Source: Criminisi et al., "GeoS: Geodesic image segmentation", 2008.
+"""
+
+from collections.abc import Sequence
+from itertools import permutations
+
+import cv2
+import numpy as np
+
+from tempcons.base.arrays import pixel_grid
+from tempcons.faces.crop import side_px, source_to_crop, transform
+from tempcons.faces.head import MASK_PX
+from tempcons.faces.masks.wide_crop import HALF_SIDE, read_crop, wide_quad
+from tempcons.faces.mesh_detection import log_colours
+from tempcons.faces.mesh_tracking import head_quad
+from tempcons.faces.pose import Pose
+from tempcons.faces.raster import silhouette
+from tempcons.faces.skull import SKULL_CENTRE, skull_points
+from tempcons.faces.template import load_template
+from tempcons.video.buffer import FrameBuffer
+
+GRID = MASK_PX // 2  # side in px at which distances are measured, which is that of :func:`log_colours`
+HAIR_RADIUS = 2.5  # how far hair may stand from the skull's centre
+# The margin that a head keeps from another one of its size.
+# Lower: it takes its neighbour's thick hair. Higher: it loses its own thin hair.
+HAIR_THICKNESS = 0.15
+SKULL = skull_points(9, 13)
+# The corners of a box inside the neck, in head coordinates.
+NECK = np.array([[x, y, z] for x in (-0.4, 0.4) for y in (1, 2.2) for z in (0.7, 1.3)])
+# The cost of a path per unit of length, where a change of the log colour by 1 costs 1.
+# Lower: a head takes all of its neighbour's hair through one gap in the edge. Higher: long hair is cut halfway.
+LENGTH_COST = 0.3
+# No pixel costs more than this per unit of its straight distance from the skull's centre, so a head outside the crop
+# takes part too. Lower: edges are ignored. Higher: such a head loses its hair.
+MAX_COST = 1.0
+# A step between pixels that changes the log colour by less is free.
+# Lower: strands and noise count as edges. Higher: the edge between two heads of dark hair is missed.
+MIN_EDGE = 0.02
+# Two heads share the pixels whose costs differ by less. Lower: their border flickers. Higher: their edits mix.
+SHARED_COST = 0.04
+SWEEPS = 3  # a path may change between rows and columns twice in each
+
+
+def foreign_mask(frame: FrameBuffer, points: np.ndarray, others: Sequence[np.ndarray]) -> np.ndarray | None:
+    """Return how far each pixel around a head belongs to other heads. The background is divided among them too.
+
+    Args:
+        points, others: the meshes (468, 3) of the head, and of all other faces in the frame.
+
+    Returns:
+        A mask (MASK_PX, MASK_PX) float32 in [0, 1] on the head's wide crop; None if no other head reaches into that.
+    """
+    if not others:
+        return None
+    pose_of = load_template().pose_of
+    quad = wide_quad(head_quad(points), pose_of(points).scale)
+    near = [other for other in others if _reaches(pose_of(other), quad)]
+    if not near:
+        return None
+    to_grid = source_to_crop(quad, GRID)
+    meshes = points, *near
+    limits = np.stack([MAX_COST * _distance_from_skull(pose_of(mesh), to_grid) for mesh in meshes])
+    costs = np.where(_seeds(meshes, to_grid), 0, limits)
+    own, foreign = _geodesic(np.stack([costs[0], costs[1:].min(0)]), log_colours(read_crop(frame, quad)[0]))
+    excess = cv2.resize(own - foreign, (MASK_PX, MASK_PX))
+    return (0.5 + excess / (2 * SHARED_COST)).clip(0, 1)
+
+
+def without_foreign(masks: np.ndarray, outline: np.ndarray, foreign: np.ndarray) -> np.ndarray:
+    """Turn the parts of other heads in a parser's masks (MASK_PX, MASK_PX, 4) into an occluder.
+
+    Args:
+        outline, foreign: (MASK_PX, MASK_PX) the parser's silhouette, and the :func:`foreign_mask` on the head crop.
+    """
+    own = masks * cv2.merge([1 - foreign] * 4)
+    own[..., 2] = np.maximum(masks[..., 2], foreign * outline)
+    return own
+
+
+def _reaches(pose: Pose, quad: np.ndarray) -> bool:
+    """Return whether the hair of a head may lie in an upright crop (4, 2)."""
+    offset = np.abs(pose.to_image(SKULL_CENTRE)[:2] - quad.mean(0))
+    return bool(offset.max() < side_px(quad) / 2 + HAIR_RADIUS * pose.scale)
+
+
+def _seeds(meshes: Sequence[np.ndarray], to_grid: np.ndarray) -> np.ndarray:
+    """Return masks (K, GRID, GRID) bool of what certainly belongs to each of K heads.
+
+    Where heads of one size overlap, only the image can tell which is in front. A larger head is more likely the nearer
+    one, so the others keep a wider margin from it, and it may reach into them.
+    """
+    cores = [_core(mesh, to_grid) for mesh in meshes]
+    scales = [to_grid[0, 0] * load_template().pose_of(mesh).scale for mesh in meshes]
+    distances = [_distance_to(core) - _distance_to(~core) for core in cores]
+    seeds = np.stack(cores)
+    for own, other in permutations(range(len(meshes)), 2):
+        seeds[own] &= distances[other] > HAIR_THICKNESS * scales[other] + scales[other] - scales[own]
+    return seeds
+
+
+def _distance_to(mask: np.ndarray) -> np.ndarray:
+    return cv2.distanceTransform((~mask).view(np.uint8), cv2.DIST_L2, 3)
+
+
+def _core(points: np.ndarray, to_grid: np.ndarray) -> np.ndarray:
+    """Return the mask (GRID, GRID) bool of the face, skull and neck of a mesh (468, 3)."""
+    pose = load_template().pose_of(points)
+    parts = points, pose.to_image(SKULL), pose.to_image(NECK)
+    return np.max([silhouette(transform(to_grid, part[:, :2]), (GRID, GRID)) for part in parts], 0) > 0.5
+
+
+def _distance_from_skull(pose: Pose, to_grid: np.ndarray) -> np.ndarray:
+    """Return the distance (GRID, GRID) float32 of each pixel from the centre of a skull."""
+    centre = transform(to_grid, pose.to_image(SKULL_CENTRE[None])[:, :2])
+    offsets = (pixel_grid((GRID, GRID)) - centre) / (to_grid[0, 0] * pose.scale)
+    return cv2.magnitude(*cv2.split(offsets.astype(np.float32)))
+
+
+def _geodesic(costs: np.ndarray, colours: np.ndarray) -> np.ndarray:
+    """Lower each of the costs (K, S, S) to that of the cheapest path through an image of log colours (S, S, 3)."""
+    paths = {axis: _path_costs(colours, axis) for axis in (-1, -2)}
+    for _ in range(SWEEPS):
+        for axis, path in paths.items():
+            forwards = np.minimum.accumulate(costs - path, axis) + path
+            backwards = np.flip(np.minimum.accumulate(np.flip(costs + path, axis), axis), axis) - path
+            costs = np.minimum(forwards, backwards)
+    return costs
+
+
+def _path_costs(colours: np.ndarray, axis: int) -> np.ndarray:
+    """Return the cost (S, S) of the straight path to each pixel from the border, along an axis of the result."""
+    change = colours - np.roll(colours, 1, axis - 1)
+    edges = np.sqrt(cv2.transform(change * change, np.full((1, 3), 1 / 3)))
+    return np.cumsum((edges - MIN_EDGE).clip(0) + LENGTH_COST * 2 * HALF_SIDE / GRID, axis)
