@@ -5,8 +5,7 @@ from pathlib import Path
 
 from tempcons.base.runtime.process_state import preserve_environment
 from tempcons.studio.filters.batch import Applied, apply_to_all
-from tempcons.studio.filters.catalogue import find_filter
-from tempcons.studio.filters.filter import stack
+from tempcons.studio.filters.people import find_filters
 from tempcons.studio.filters.settings import parse_settings
 from tempcons.studio.keyframes.canvas import write_frames
 from tempcons.studio.keyframes.run import Painted, paint as paint_clip
@@ -20,7 +19,8 @@ def apply(
     """Apply filters to videos and photos, as ``tempcons apply FILTER... CLIP...`` does.
 
     Args:
-        filters: names of ready-made filters, such as "beard", or filter files.
+        filters: names of ready-made filters, such as "beard", or filter files. "beard@320x180" is for the face at
+            that pixel.
         clips: videos, photos, and folders of them.
         settings: as on the command line: "strength=1.3", "from=2s", "align.face=all", "output.root=FOLDER".
 
@@ -37,8 +37,8 @@ def apply(
     """
     names = [filters] if isinstance(filters, str | Path) else filters
     paths = [clips] if isinstance(clips, str | Path) else clips
-    stacked = stack([find_filter(str(name)) for name in names])
-    return list(apply_to_all(stacked, [Path(path).expanduser() for path in paths], parse_settings(settings)))
+    chosen = find_filters(list(map(str, names)))
+    return list(apply_to_all(chosen, [Path(path).expanduser() for path in paths], parse_settings(settings)))
 
 
 @preserve_environment()

@@ -35,7 +35,7 @@ from tempcons.video.images import check_format, check_sequence, is_photo, list_i
 from tempcons.video.read import check_source, decode_frames, open_video, probe, read_pyav
 from tempcons.video.sound import check_sound
 from tempcons.video.source_checks import warn_about_conversions
-from tempcons.video.span import parse_seconds
+from tempcons.video.span import ROUNDED_S, parse_seconds
 from tempcons.video.tracks import check_video_tracks
 from tempcons.video.transparency import composite_on_grey, is_transparent
 
@@ -45,7 +45,6 @@ DEMO = "demo"
 FEWEST = 2  # temporal consistency needs at least this many frames
 MAX_SKIP = 60  # frames to decode rather than seek; a seek restarts at a keyframe up to 250 frames earlier
 FOLDER_FPS = 25.0
-ROUNDED_S = 1e-3  # video files round their timestamps by this much
 MAX_COPIED_BYTES = 128e6  # videos with more pixel data aren't copied to the cache, but decoded on demand
 CACHE_BASE_MB, CACHE_FRAME_MB = 120, 0.3  # cache size of any run; and of crops, codes and layers per frame
 LOG_ABOVE_MB = 500

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import numpy as np
@@ -11,6 +11,7 @@ import numpy as np
 from tempcons.errors import ConfigError, check_number
 
 FADE_S = 0.5
+ROUNDED_S = 1e-3  # video files round their timestamps by this much
 
 
 @dataclass(frozen=True)
@@ -30,10 +31,21 @@ class Span:
 
     def weights(self, times_s: np.ndarray) -> np.ndarray:
         """Return the edit's weight (T,) float32 in [0, 1] at times (T,) in seconds."""
+        elapsed, remaining = self._distances(times_s)
+        ramp = np.minimum(elapsed, remaining) / self.fade_s if self.fade_s else np.inf
+        is_inside = (elapsed >= -ROUNDED_S) & (remaining > ROUNDED_S)
+        return np.where(is_inside, np.clip(ramp, 0, 1), 0).astype(np.float32)
+
+    def within(self, times_s: np.ndarray) -> Span:
+        """Shorten the fade as far as is needed for the edit to show fully in one of the frames at times (T,)."""
+        longest_s = float(np.minimum(*self._distances(times_s)).max())
+        return replace(self, fade_s=min(self.fade_s, longest_s if longest_s > ROUNDED_S else 0.0))
+
+    def _distances(self, times_s: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+        """Return the seconds (T,) since the start, and those until the end."""
         elapsed = times_s - (-np.inf if self.start_s is None else self.start_s)
         remaining = (np.inf if self.end_s is None else self.end_s) - times_s
-        ramp = np.minimum(elapsed, remaining) / self.fade_s if self.fade_s else np.inf
-        return np.where((elapsed >= 0) & (remaining > 0), np.clip(ramp, 0, 1), 0).astype(np.float32)
+        return elapsed, remaining
 
     def check(self, times_s: np.ndarray) -> None:
         """Raise ConfigError if the edit is visible in none of a clip's frames, given their times (T,)."""

@@ -104,9 +104,8 @@ def composite_people(edits: Sequence[PersonEdit], job: Job) -> list[PersonResult
             results.append(PersonResult(config, person, rendered[0], None))
             continue
         background = composited_clip(results, job)
-        edited = edit_person(
-            person, layers, rendered, config.edit.span, config.stitch, background, context, config.draft
-        )
+        span = config.edit.span.within(job.clip.timestamps_s)
+        edited = edit_person(person, layers, rendered, span, config.stitch, background, context, config.draft)
         references = edited.references or _without_generator(config, person, edited, context)
         results.append(PersonResult(config, person, references, edited))
     return results

@@ -7,7 +7,7 @@ import shutil
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 from tempcons.base.runtime.events import WRITE_VIDEO
 from tempcons.errors import TempconsError
@@ -28,19 +28,12 @@ from tempcons.studio.app.time_left import (
 from tempcons.studio.app.worker import FILTER_FILE
 from tempcons.studio.app.workspace import Workspace
 from tempcons.studio.filters.file import SUFFIX, save_filter
-from tempcons.studio.filters.filter import Filter
+from tempcons.studio.filters.people import PersonFilter, with_place
 from tempcons.video.clip_frames import Clip
 from tempcons.video.span import Span
 
 DRAFT_CODES = Stage("draft_codes", "Learning the face", 14, per_frame=False)
 FILTERING = Stage(WRITE_VIDEO, "Writing the video", 4)
-
-
-class FilterPass(NamedTuple):
-    """A filter to apply, and the setting that chooses the face for it."""
-
-    filter: Filter
-    face: str
 
 
 @dataclass(frozen=True)
@@ -50,18 +43,20 @@ class Plan:
     part: range  # the ids of the frames to save
     run: list[str] | None  # the settings of the run that comes first, if there is one
     layers: list[int]  # the largest number of layers that the run makes for each person
-    passes: list[FilterPass]
+    filters: list[PersonFilter]  # these are applied in one pass, after the run
     span: Span  # when the filters are visible
     labels: list[str]  # the labels of the edits, for the file's name
     styles: Sequence[OwnStyle] = ()  # the uploaded styles that the run uses
+    is_compared: bool = False  # whether a comparison of the saved video with its source leads to the run's report
 
 
 def span_arguments(span: Span, offset_s: float = 0.0) -> list[str]:
     """Return the settings for a span in a video that begins ``offset_s`` into the source; none for an endless one."""
     times = {"from": span.start_s, "to": span.end_s}
     times = {name: seconds - offset_s for name, seconds in times.items() if seconds is not None and seconds >= offset_s}
-    arguments = [f"edit.{name}={seconds:.3f}s" for name, seconds in times.items()]
-    return [*arguments, f"edit.fade={span.fade_s:g}s"] if arguments else []
+    times |= {"fade": span.fade_s} if times else {}
+    # All digits are kept, because glasses appear exactly halfway through the fade, where a frame often lies.
+    return [f"edit.{name}={seconds!r}s" for name, seconds in times.items()]
 
 
 class Export:
@@ -83,7 +78,7 @@ class Export:
         self._jobs = list[WorkerProcess]()
         self._frames = equivalent_frames(len(plan.part), clip.frames.size)
         filtering = FILTERING if len(plan.part) > 1 else replace(FILTERING, label="Saving the picture", per_frame=False)
-        self._filter_stages = [filtering] * len(plan.passes)
+        self._filter_stages = [filtering] if plan.filters else []
 
     @property
     def is_running(self) -> bool:
@@ -108,11 +103,12 @@ class Export:
             command = "\n".join(shlex.join(["tempcons", *arguments]) for arguments in commands)
             filters = list(folder.glob(f"filter_*{SUFFIX}"))
             notes = list(dict.fromkeys(note for job in self._jobs for note in job.notes))
-            result = await asyncio.to_thread(self._results.add, stored, file, filters, name, command, folder, notes)
+            result = await asyncio.to_thread(self._results.add, stored, file, filters, name, command, notes)
             for style in self.plan.styles:  # the saved command needs these files after the temporary folder is gone
                 await asyncio.to_thread(style.copy_to, stored)
             self.result = result
             await self._jobs[0].wait()  # a run writes its other files after the video
+            await self._add_report(result, folder, file)
         except TempconsError as error:
             self.error = error
         except Exception:  # the page must not wait forever; the traceback goes to the terminal
@@ -125,7 +121,7 @@ class Export:
                 await asyncio.to_thread(shutil.copyfile, path, stored / path.name)
 
     async def _make(self, folder: Path, stored: Path) -> tuple[Path, list[list[str]]]:
-        """Do the run and the filter passes; return the final file, and the arguments of equivalent commands."""
+        """Do the run and apply the filters; return the final file, and the arguments of equivalent commands."""
         file = self._clip.source
         name = self._clip.source.name
         commands = list[list[str]]()
@@ -134,14 +130,30 @@ class Export:
             commands.append([f"clip.path={name}", *self._workspace.options.arguments, *self.plan.run])
             if self.plan.styles:
                 commands[0] += [f"--config-dir={stored}"]
-        for number, filter_pass in enumerate(self.plan.passes, 1):
-            if self._is_stopped:
-                break
-            path = await asyncio.to_thread(save_filter, folder / f"filter_{number}{SUFFIX}", filter_pass.filter)
-            settings = self._filter_settings(filter_pass, is_first=not commands)
-            file = await self._apply(filter_pass.filter, file, settings)
-            commands.append(["apply", str(stored / path.name), "PREVIOUS_RESULT" if commands else name, *settings])
+        if self.plan.filters and not self._is_stopped:
+            filters = []
+            for number, chosen in enumerate(self.plan.filters, 1):
+                path = await asyncio.to_thread(save_filter, folder / f"filter_{number}{SUFFIX}", chosen.filter)
+                filters.append(with_place(str(stored / path.name), chosen.place))
+            settings = self._filter_settings()
+            file = await self._apply(folder / "filtered", file, settings)
+            commands.append(["apply", *filters, "PREVIOUS_RESULT" if commands else name, *settings])
         return file, commands
+
+    async def _add_report(self, result: Finished, folder: Path, file: Path) -> None:
+        """Give a result its report, if the run in a folder has written one; ``file`` is the saved video."""
+        if not (report := folder / "report.html").exists():
+            return
+        if self.plan.is_compared:
+            part = self.plan.part
+            first_edited = part[int(self.plan.span.weights(self._clip.timestamps_s[part]).nonzero()[0][0])]
+            report = folder / "comparison.html"
+            task = ["compare", str(report), str(self._clip.source), str(file), str(part.start), str(first_edited)]
+            job = self._start(task, "compare", [])
+            await job.wait()
+            if job.was_stopped:
+                return
+        self._results.add_report(result.id, report)
 
     def state(self) -> dict[str, Any]:
         """Return what the page shows of the export."""
@@ -150,7 +162,7 @@ class Export:
         return {"progress": asdict(self._progress())} if self.is_running else {"stopped": self._is_stopped}
 
     def _progress(self) -> Progress:
-        """Return the current worker's progress, with the time of the passes that follow."""
+        """Return the current worker's progress, with the time of the filters if they follow."""
         started = len(self._jobs) - (self.plan.run is not None)
         durations = load_durations(self._workspace.options.durations(job_kind(self.plan.part, "filter")))
         later_s = Estimate(self._filter_stages[max(started, 0) :], self._frames, durations).left_s
@@ -178,20 +190,22 @@ class Export:
         job.progress()  # reads its warnings so far
         return main_file(folder)
 
-    def _filter_settings(self, filter_pass: FilterPass, is_first: bool) -> list[str]:
-        """Return the settings of a pass. Only the first one reads the source, and has to trim it."""
+    def _filter_settings(self) -> list[str]:
+        """Return the settings of the filters. They read the source and have to trim it, unless a run comes first."""
         part = self.plan.part
-        offset_s = 0.0 if is_first or not part.start else float(self._clip.timestamps_s[part.start])
-        trim = part_arguments(part) if is_first and len(part) < len(self._clip.frames) else []
-        span = span_arguments(self.plan.span, offset_s)
-        return [filter_pass.face, *trim, *span, *self._workspace.options.render_arguments]
+        options = self._workspace.options
+        reads_source = self.plan.run is None
+        offset_s = 0.0 if reads_source or not part.start else float(self._clip.timestamps_s[part.start])
+        face = [] if self.plan.filters[0].place else [f"align.face={options.only_face}"]
+        trim = part_arguments(part) if reads_source and len(part) < len(self._clip.frames) else []
+        return [*face, *trim, *span_arguments(self.plan.span, offset_s), *options.render_arguments]
 
-    async def _apply(self, filter_: Filter, source: Path, settings: Sequence[str]) -> Path:
-        folder = self._workspace.new_folder("filters")
+    async def _apply(self, folder: Path, source: Path, settings: Sequence[str]) -> Path:
+        folder.mkdir()
         # A filter file would lack what a painting has for its own clip alone, such as clothes and background.
-        await asyncio.to_thread((folder / FILTER_FILE).write_bytes, pickle.dumps(filter_))
+        await asyncio.to_thread((folder / FILTER_FILE).write_bytes, pickle.dumps(self.plan.filters))
         task = ["apply", str(folder), str(source), *settings]
-        await self._wait(self._start(task, "filter", self._filter_stages[:1]))
+        await self._wait(self._start(task, "filter", self._filter_stages))
         return next(folder.glob("full.*"), source)  # no file is written if the export was stopped
 
     def _start(self, task: Sequence[str], kind: str, stages: Sequence[Stage]) -> WorkerProcess:

@@ -30,7 +30,7 @@ class Finished:
 
     id: str  # the name of its folder
     file: str  # its URL
-    report: str  # the URL of its run's report; empty if there is none
+    report: str  # the URL of the page that compares it with its source; empty if there is none
     name: str  # the file name for the download
     is_photo: bool
     made: float  # when the file was written, in Unix time
@@ -49,7 +49,7 @@ class Results:
     def __init__(self, root: Path, runs: Path) -> None:
         self.root = root
         self.runs = runs
-        self._run_folders: dict[str, Path] = {}  # the folder of each run, by the id of its result
+        self._reports: dict[str, str] = {}  # the URL of each finished report, by the id of its result
 
     def new_folder(self) -> Path:
         """Return the path for a new result, without creating it."""
@@ -62,7 +62,6 @@ class Results:
         extras: Iterable[Path],
         name: str,
         command: str,
-        run: Path | None = None,
         notes: Iterable[str] = (),
     ) -> Finished:
         """Copy a result and the files that go with it into a :meth:`new_folder`, atomically.
@@ -82,9 +81,11 @@ class Results:
             shutil.rmtree(partial, ignore_errors=True)
             finding = f"Can't write to {self.root} ({error.strerror})"
             raise InputError("page", finding, "free some space, and save again") from error
-        if run is not None:
-            self._run_folders[folder.name] = run
         return self.read(folder)
+
+    def add_report(self, result_id: str, page: Path) -> None:
+        """Give a result the page in ``runs`` that compares it with its source."""
+        self._reports[result_id] = f"{REPORTS_ROUTE}/{page.relative_to(self.runs).as_posix()}"
 
     def read(self, folder: Path) -> Finished:
         """Describe the result in a folder; raise OSError if there is none."""
@@ -108,10 +109,8 @@ class Results:
         return self.refresh(finished)
 
     def refresh(self, finished: Finished) -> Finished:
-        """Add the URL of the run's report, if that has been written."""
-        run = self._run_folders.get(finished.id)
-        has_report = run is not None and (run / "report.html").exists()
-        return replace(finished, report=f"{REPORTS_ROUTE}/{run.name}/report.html") if run and has_report else finished
+        """Add the URL of the report, if that has been written."""
+        return replace(finished, report=self._reports.get(finished.id, finished.report))
 
     def newest_first(self) -> list[Finished]:
         """List the results, the newest first."""

@@ -31,6 +31,7 @@ class PreviewImage:
 
 async def render_frame(session: Session, frame_id: int, edits: Edits, span: Span) -> PreviewImage:
     """Render a frame with the edits that are ready, without waiting for the others."""
+    span = span.within(session.clip.timestamps_s[session.part])
     for person, choices in edits:
         session.refine(person, choices)
     resolved = [(person, person.resolve(choices)) for person, choices in edits]
@@ -45,12 +46,12 @@ async def render_frame(session: Session, frame_id: int, edits: Edits, span: Span
 
     def paint() -> bytes:
         frame = RgbBuffer(session.frames.take(frame_id) if image is None else session.frames.downscale(image))
-        for person, stack in filters.items():
-            if stack and (tracked := heads[person]):
-                track = (person.place, tracked.start)
-                start = partial(tracked.first_seen, session.frames)
-                head = tracked.head(frame_id)
-                notes[person.place] |= session.renderer.render(stack, head, frame, track, start, amount)
+        shown = [(person, tracked) for person, tracked in heads.items() if tracked and filters[person]]
+        for person, tracked in sorted(shown, key=lambda pair: pair[1].packed.pose(0).scale):  # the nearest is on top
+            track = (person.place, tracked.start)
+            start = partial(tracked.first_seen, session.frames)
+            head = tracked.head(frame_id)
+            notes[person.place] |= session.renderer.render(filters[person], head, frame, track, start, amount)
         return encode_jpeg(frame.pixels)
 
     pending = [choice.name for _, versions in resolved for choice in versions.pending]

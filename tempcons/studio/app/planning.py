@@ -1,14 +1,15 @@
-"""Turn the user's choices into the plan of an export: an optional run, then one filter for each person."""
+"""Turn the user's choices into the plan of an export: an optional run, then one pass with everybody's filters."""
 
 from collections.abc import Sequence
 
 from tempcons.errors import InputError
 from tempcons.studio.app.chosen_face import MAX_REFINED_FRAMES, box_argument, part_arguments
-from tempcons.studio.app.export import FilterPass, Plan, span_arguments
+from tempcons.studio.app.export import Plan, span_arguments
 from tempcons.studio.app.library import Choice
 from tempcons.studio.app.pictures import Edits
 from tempcons.studio.app.preview import combine
 from tempcons.studio.app.session import Session
+from tempcons.studio.filters.people import PersonFilter
 from tempcons.video.span import Span
 
 
@@ -25,18 +26,19 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
     part = session.part
     if not any(choices for _, choices in edits):
         raise InputError("page", "First choose an edit")
+    span = span.within(session.clip.timestamps_s[part])
     if not span.weights(session.clip.timestamps_s[part]).any():
         raise InputError("page", "The edit shows in no frame of the trimmed video", "move its handles")
     by_run = dict[str, list[Choice]]()
-    passes = list[FilterPass]()
+    filters = list[PersonFilter]()
     for person, choices in edits:
         place = await person.place_in(part) if person.place else ""
         resolved = await person.resolve_all(choices)
         generated = [choice for choice in choices if library.has_run(choice)] if is_best else resolved.replacements
         if generated:
             by_run[place] = generated
-        if filters := person.resolve([choice for choice in choices if choice not in generated]).filters:
-            passes.append(FilterPass(combine(filters), _face_argument(session, place)))
+        if weighted := person.resolve([choice for choice in choices if choice not in generated]).filters:
+            filters.append(PersonFilter(combine(weighted), place))
     run = None
     if by_run:
         people = ",".join(f"{'+'.join(map(str, choices))}@{place}" for place, choices in by_run.items())
@@ -49,7 +51,8 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
     layers = [len(choices) for choices in by_run.values()]
     names = {choice.name for choices in by_run.values() for choice in choices}
     styles = [style for name, style in library.styles.items() if name in names]
-    return Plan(part, None if run is None else _with_part(session, run), layers, passes, span, labels, styles)
+    run = None if run is None else _with_part(session, run)
+    return Plan(part, run, layers, filters, span, labels, styles, is_compared=is_best and bool(run) and len(part) > 1)
 
 
 def _face_argument(session: Session, place: str = "") -> str:

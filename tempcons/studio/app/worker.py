@@ -41,16 +41,23 @@ def run(folder: str, *settings: str) -> None:
 
 
 def apply(folder: str, source: str, *settings: str) -> None:
-    """Apply the filter that the server has put into a folder to a video or a photo, and write the result there."""
-    from tempcons.studio.filters.apply import apply_filter
+    """Apply the filters that the server has put into a folder to a video or a photo, and write the result there."""
+    from tempcons.studio.filters.apply import apply_filters
     from tempcons.studio.filters.settings import parse_settings
     from tempcons.video.output import Targets
 
-    filter_ = pickle.loads(Path(folder, FILTER_FILE).read_bytes())
-    apply_filter(filter_, Path(source), Targets(Path(folder)), parse_settings(settings))
+    filters = pickle.loads(Path(folder, FILTER_FILE).read_bytes())
+    apply_filters(filters, Path(source), Targets(Path(folder)), parse_settings(settings))
 
 
-TASKS: dict[str, Callable[..., None]] = {"invert": invert, "run": run, "apply": apply}
+def compare(page: str, source: str, saved: str, start: str, first_edited: str) -> None:
+    """Write the page that compares a saved video with its source."""
+    from tempcons.studio.app.comparison import write_comparison
+
+    write_comparison(Path(page), Path(source), Path(saved), int(start), int(first_edited))
+
+
+TASKS: dict[str, Callable[..., None]] = {"invert": invert, "run": run, "apply": apply, "compare": compare}
 
 
 def main(task: str, log: str, lock: str, niceness: str, *arguments: str) -> None:

@@ -14,8 +14,8 @@ from tempcons.commands import log_to_terminal, new_parser
 from tempcons.errors import ConfigError
 from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.studio.filters.batch import Applied, apply_to_all
-from tempcons.studio.filters.catalogue import ALIASES, filter_names, find_filter, is_filter_name
-from tempcons.studio.filters.filter import stack
+from tempcons.studio.filters.catalogue import ALIASES, filter_names, is_filter_name
+from tempcons.studio.filters.people import find_filters, split_place
 from tempcons.studio.filters.settings import SETTINGS, parse_settings
 from tempcons.video.clip import DEMO, ClipConfig, find_source
 
@@ -24,6 +24,7 @@ DESCRIPTION = """Apply filters to videos, photos and folders of them. It takes a
 tempcons apply beard talk.mp4
 tempcons apply outputs/latest/filter.safetensors take2.mp4 photos/
 tempcons apply older glasses talk.mp4 strength=1.3 from=2s to=5s
+tempcons apply hair:blue@200x180 hair:red@440x180 two_people.mp4
 
 The clip "demo" is the demo clip. Results go to outputs/applied. Running the command again skips finished files."""
 
@@ -39,13 +40,18 @@ def main(arguments: Sequence[str]) -> None:
     positional, settings = parse_arguments(new_parser("apply", DESCRIPTION), arguments, "FILTER... CLIP...", tables)
     _check_no_filter_among(settings)
     parsed = parse_settings(settings)
-    filters = [text for index, text in enumerate(positional) if index == 0 or is_filter_name(text)]
-    clips = [clip_path(text) for text in positional[1:] if not is_filter_name(text)]
+    filters = [text for index, text in enumerate(positional) if index == 0 or _is_filter(text)]
+    clips = [clip_path(text) for text in positional[1:] if not _is_filter(text)]
     if not clips:
         raise ConfigError("apply", "a filter and a clip are needed", "for example: tempcons apply beard talk.mp4")
     log_to_terminal()
     keep_freed_memory()
-    print_outcomes(apply_to_all(stack(list(map(find_filter, filters))), clips, parsed))
+    print_outcomes(apply_to_all(find_filters(filters), clips, parsed))
+
+
+def _is_filter(text: str) -> bool:
+    name, place = split_place(text)
+    return bool(place) or is_filter_name(name)
 
 
 def _check_no_filter_among(settings: Sequence[str]) -> None:

@@ -3,7 +3,7 @@
 import hashlib
 import json
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -11,9 +11,9 @@ from filelock import FileLock
 
 from tempcons.base.cache import write_json
 from tempcons.errors import InputError, TempconsError, WeightsError
-from tempcons.studio.filters.apply import apply_filter
-from tempcons.studio.filters.filter import Filter
+from tempcons.studio.filters.apply import apply_filters
 from tempcons.studio.filters.folders import list_sources, numbered_names, source_stem, truncate_name
+from tempcons.studio.filters.people import PersonFilter, name_of
 from tempcons.studio.filters.settings import ApplySettings
 from tempcons.studio.filters.stored_layers import encode_layer
 from tempcons.video.images import image_paths
@@ -22,7 +22,7 @@ from tempcons.video.read import check_source
 
 FOLDER = "applied"  # the subfolder of ``output.root`` that gets the results
 RECORDS = ".records"  # a folder next to the results, which records the source and settings of each
-REVISION = 2  # rises when earlier results must no longer count as finished, such as those that leak a position
+REVISION = 3  # rises when earlier results must no longer count as finished, such as those that leak a position
 FILTER_BYTES = 40  # a result's name keeps this much of the filter's name
 
 
@@ -37,13 +37,13 @@ class Applied:
     error: TempconsError | None = None
 
 
-def apply_to_all(filter_: Filter, sources: Iterable[Path], settings: ApplySettings) -> Iterator[Applied]:
-    """Apply a filter to each video and photo, including those in folders, and yield each outcome when it is ready.
+def apply_to_all(filters: Sequence[PersonFilter], sources: Iterable[Path], settings: ApplySettings) -> Iterator[Applied]:
+    """Apply filters to each video and photo, including those in folders, and yield each outcome when it is ready.
 
     Raises:
         WeightsError: a network is missing, so that no file can be edited.
     """
-    digest = _hash_settings(filter_, settings)
+    digest = _hash_settings(filters, settings)
     folder = settings.root / FOLDER
     for argument in dict.fromkeys(sources):
         try:
@@ -53,7 +53,7 @@ def apply_to_all(filter_: Filter, sources: Iterable[Path], settings: ApplySettin
             continue
         for source, result_folder in clips:
             try:
-                yield _apply_once(filter_, source, result_folder, settings, digest)
+                yield _apply_once(filters, source, result_folder, settings, digest)
             except WeightsError:
                 raise
             except TempconsError as error:
@@ -69,13 +69,13 @@ def _list_clips(argument: Path, folder: Path, settings: ApplySettings) -> list[t
     return [(path, folder / argument.resolve().name / path.parent.relative_to(argument)) for path in files]
 
 
-def _apply_once(filter_: Filter, source: Path, folder: Path, settings: ApplySettings, digest: str) -> Applied:
+def _apply_once(filters: Sequence[PersonFilter], source: Path, folder: Path, settings: ApplySettings, digest: str) -> Applied:
     """Reuse the finished result for this source and digest, or write a new one. No other result is overwritten."""
     check_source(source)
     paths = image_paths(source) if source.is_dir() else [source]
     versions = [(path.stat().st_size, path.stat().st_mtime_ns) for path in paths]
     key = hashlib.sha256(repr((str(source.resolve()), versions, digest)).encode(errors="replace")).hexdigest()
-    label = re.sub(r"[^\w+-]+", "_", filter_.name)
+    label = re.sub(r"[^\w+-]+", "_", name_of(filters))
     name = f"{source_stem(source)}_{truncate_name(label, FILTER_BYTES)}"
     (folder / RECORDS).mkdir(parents=True, exist_ok=True)
     with FileLock(folder / RECORDS / f"{name}.lock"):  # concurrent runs may share a folder
@@ -85,7 +85,7 @@ def _apply_once(filter_: Filter, source: Path, folder: Path, settings: ApplySett
                 return _to_outcome(source, {kind: folder / file for kind, file in files.items()}, was_finished=True)
             if not any(path.stem in (stem, f"{stem}_layer") for path in folder.iterdir()):
                 break
-        written = apply_filter(filter_, source, Targets(folder, stem, f"{stem}_layer", source.name), settings)
+        written = apply_filters(filters, source, Targets(folder, stem, f"{stem}_layer", source.name), settings)
         write_json(record, {"key": key, "files": {kind: path.name for kind, path in written.items()}})
     return _to_outcome(source, written)
 
@@ -103,9 +103,11 @@ def _read_record(record: Path, key: str) -> dict[str, str]:
         return {}
 
 
-def _hash_settings(filter_: Filter, settings: ApplySettings) -> str:
+def _hash_settings(filters: Sequence[PersonFilter], settings: ApplySettings) -> str:
     """Return the SHA-256 of everything that a result depends on, except its source."""
-    digest = hashlib.sha256(repr((REVISION, replace(settings, root=Path()), filter_.commercial_use)).encode())
-    for kind, arrays in map(encode_layer, filter_.layers):
-        digest.update(b"".join([kind.encode(), *(array.tobytes() for array in arrays.values())]))
+    digest = hashlib.sha256(repr((REVISION, replace(settings, root=Path()))).encode())
+    for chosen in filters:
+        digest.update(repr((chosen.place, chosen.filter.commercial_use)).encode())
+        for kind, arrays in map(encode_layer, chosen.filter.layers):
+            digest.update(b"".join([kind.encode(), *(array.tobytes() for array in arrays.values())]))
     return digest.hexdigest()

@@ -15,6 +15,12 @@ class PeopleRenderer:
         self._shared = None if by_person else Renderer(filter_.scaled(strength).layers)
         self._by_person = {person: Renderer(chosen.scaled(strength).layers) for person, chosen in by_person.items()}
 
+    def fit(self, frame: FrameBuffer, heads: Sequence[TrackedHead], people: Sequence[int]) -> None:
+        """Fit the filters to new tracks now, before other people's edits change the frame."""
+        for head, track in heads:
+            if renderer := self._shared or self._by_person.get(people[track]):
+                renderer.fit(frame, head, track)
+
     def render(
         self,
         frame_id: int,

@@ -19,10 +19,10 @@ from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.studio.filters.folders import source_stem
 from tempcons.studio.filters.settings import ApplySettings
 from tempcons.video.buffer import FrameBuffer, RgbBuffer, full_window
-from tempcons.video.clip import ROUNDED_S, open_clip
+from tempcons.video.clip import open_clip
 from tempcons.video.clip_frames import Clip
 from tempcons.video.output import editable_planes
-from tempcons.video.span import parse_seconds
+from tempcons.video.span import ROUNDED_S, parse_seconds
 
 SAMPLE_FRAMES = 16  # a cropped, padded or restyled picture is first located in this many frames
 

@@ -10,9 +10,10 @@ from filelock import FileLock
 
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.errors import ConfigError, InputError, first_few
-from tempcons.studio.filters.apply import apply_filter
+from tempcons.studio.filters.apply import apply_filters
 from tempcons.studio.filters.file import SUFFIX, save_filter
 from tempcons.studio.filters.folders import numbered_names
+from tempcons.studio.filters.people import PersonFilter
 from tempcons.studio.filters.people_renderer import PeopleRenderer
 from tempcons.studio.keyframes.canvas import write_frame
 from tempcons.studio.keyframes.filters import NAME, Baked, bake_pictures
@@ -100,7 +101,8 @@ def _write_results(baked: Baked, footage: Footage) -> dict[str, Path]:
     source = footage.clip.source
     try:
         targets = Targets(folder, stem, f"{stem}_layer", source.name)
-        files = apply_filter(baked.for_clip, source, targets, footage.settings, baked.by_person)
+        painted = PersonFilter(baked.for_clip, by_person=baked.by_person)
+        files = apply_filters([painted], source, targets, footage.settings)
     except BaseException:
         path.unlink()
         raise

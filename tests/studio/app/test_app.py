@@ -67,7 +67,7 @@ def test_edits_are_parsed_with_colours_strengths_and_place():
 
 
 def test_a_span_moves_with_a_trimmed_video():
-    assert span_arguments(Span(3.0, 5.0, 0.2), 2.0) == ["edit.from=1.000s", "edit.to=3.000s", "edit.fade=0.2s"]
+    assert span_arguments(Span(3.0, 5.0, 0.2), 2.0) == ["edit.from=1.0s", "edit.to=3.0s", "edit.fade=0.2s"]
     assert span_arguments(Span(1.0, None), 2.0) == span_arguments(Span()) == []
 
 

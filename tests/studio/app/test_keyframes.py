@@ -43,7 +43,7 @@ def test_the_saved_video_has_the_edit_of_the_clothes(tmp_path):
     assert read_all(video)[2, 335, 190].tolist() == pytest.approx([20, 220, 20], abs=15)
     assert not load_filter(filter_).layers[0].sprites
     assert not list(tmp_path.rglob("*.pickle"))
-    assert list(tmp_path.rglob("filter_1/filter.safetensors"))
+    assert list(tmp_path.rglob("people/*/filter.safetensors"))
 
 
 def test_the_saved_video_is_restyled_as_a_whole(tmp_path):

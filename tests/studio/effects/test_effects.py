@@ -11,8 +11,9 @@ from videos import demo_clip, read_all
 
 from tempcons.errors import ConfigError
 from tempcons.studio.effects.retouch import Retouch
-from tempcons.studio.filters.apply import apply_filter
+from tempcons.studio.filters.apply import apply_filters
 from tempcons.studio.filters.catalogue import find_filter
+from tempcons.studio.filters.people import find_filters
 from tempcons.studio.filters.settings import parse_settings
 from tempcons.studio.filters.stored_layers import decode_layer, encode_layer
 from tempcons.studio.sentences.parser import retouches_for_prompt
@@ -58,7 +59,7 @@ def test_an_effect_too_faint_to_show_gives_a_warning(own_file, tmp_path, caplog,
     own_file.write_bytes(pigment("absorption: [0.9, 0, 0]", f"centre: [0, 0.5], radius: [1, 1], opacity: {opacity}"))
     photo = tmp_path / "me.png"
     Image.fromarray(read_all(demo_clip())[0]).save(photo)
-    apply_filter(find_filter("mine"), photo, Targets(tmp_path / "result"), parse_settings([]))
+    apply_filters(find_filters(["mine"]), photo, Targets(tmp_path / "result"), parse_settings([]))
     assert ("mine changes no pixel of me.png" in caplog.text) == is_named
 
 
