@@ -9,6 +9,7 @@ Source: Criminisi et al., "GeoS: Geodesic image segmentation", 2008.
 
 from collections.abc import Sequence
 from itertools import permutations
+from typing import NamedTuple
 
 import cv2
 import numpy as np
@@ -18,10 +19,10 @@ from tempcons.faces.crop import side_px, source_to_crop, transform
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks.wide_crop import HALF_SIDE, read_crop, wide_quad
 from tempcons.faces.mesh_detection import log_colours
-from tempcons.faces.mesh_tracking import head_quad
+from tempcons.faces.mesh_tracking import Measurement, head_quad
 from tempcons.faces.pose import Pose
 from tempcons.faces.raster import silhouette
-from tempcons.faces.skull import SKULL_CENTRE, skull_points
+from tempcons.faces.skull import SKULL_CENTRE, SKULL_RADII, skull_points
 from tempcons.faces.template import load_template
 from tempcons.video.buffer import FrameBuffer
 
@@ -47,28 +48,41 @@ SHARED_COST = 0.04
 SWEEPS = 3  # a path may change between rows and columns twice in each
 
 
-def foreign_mask(frame: FrameBuffer, points: np.ndarray, others: Sequence[np.ndarray]) -> np.ndarray | None:
+class _Rival(NamedTuple):
+    """One of the heads that compete for the pixels."""
+
+    points: np.ndarray  # (468, 3)
+    confidence: float
+    pose: Pose
+
+    @classmethod
+    def of(cls, face: Measurement) -> "_Rival":
+        return cls(face.points, face.confidence, load_template().pose_of(face.points))
+
+
+def foreign_mask(frame: FrameBuffer, face: Measurement, others: Sequence[Measurement]) -> np.ndarray | None:
     """Return how far each pixel around a head belongs to other heads. The background is divided among them too.
 
     Args:
-        points, others: the meshes (468, 3) of the head, and of all other faces in the frame.
+        face, others: the head's mesh, and those of all other faces in the frame.
 
     Returns:
         A mask (MASK_PX, MASK_PX) float32 in [0, 1] on the head's wide crop; None if no other head reaches into that.
     """
     if not others:
         return None
-    pose_of = load_template().pose_of
-    quad = wide_quad(head_quad(points), pose_of(points).scale)
-    near = [other for other in others if _reaches(pose_of(other), quad)]
+    own = _Rival.of(face)
+    quad = wide_quad(head_quad(face.points), own.pose.scale)
+    near = [other for other in map(_Rival.of, others) if _reaches(other.pose, quad)]
     if not near:
         return None
     to_grid = source_to_crop(quad, GRID)
-    meshes = points, *near
-    limits = np.stack([MAX_COST * _distance_from_skull(pose_of(mesh), to_grid) for mesh in meshes])
-    costs = np.where(_seeds(meshes, to_grid), 0, limits)
-    own, foreign = _geodesic(np.stack([costs[0], costs[1:].min(0)]), log_colours(read_crop(frame, quad)[0]))
-    excess = cv2.resize(own - foreign, (MASK_PX, MASK_PX))
+    heads = own, *near
+    limits = np.stack([MAX_COST * _distance_from_skull(head.pose, to_grid) for head in heads])
+    costs = np.where(_seeds(heads, to_grid), 0, limits)
+    colours = log_colours(read_crop(frame, quad)[0])
+    own_cost, foreign_cost = _geodesic(np.stack([costs[0], costs[1:].min(0)]), colours)
+    excess = cv2.resize(own_cost - foreign_cost, (MASK_PX, MASK_PX))
     return (0.5 + excess / (2 * SHARED_COST)).clip(0, 1)
 
 
@@ -89,18 +103,19 @@ def _reaches(pose: Pose, quad: np.ndarray) -> bool:
     return bool(offset.max() < side_px(quad) / 2 + HAIR_RADIUS * pose.scale)
 
 
-def _seeds(meshes: Sequence[np.ndarray], to_grid: np.ndarray) -> np.ndarray:
+def _seeds(heads: Sequence[_Rival], to_grid: np.ndarray) -> np.ndarray:
     """Return masks (K, GRID, GRID) bool of what certainly belongs to each of K heads.
 
-    Where heads of one size overlap, only the image can tell which is in front. A larger head is more likely the nearer
-    one, so the others keep a wider margin from it, and it may reach into them.
+    Where equal heads overlap, only the image can tell which is in front. But a head is more likely behind if it is
+    smaller, or if its mesh is doubtful. The other one may then reach into it.
     """
-    cores = [_core(mesh, to_grid) for mesh in meshes]
-    scales = [to_grid[0, 0] * load_template().pose_of(mesh).scale for mesh in meshes]
-    distances = [_distance_to(core) - _distance_to(~core) for core in cores]
+    cores = [_core(head, to_grid) for head in heads]
+    distances = [(_distance_to(core) - _distance_to(~core)) / to_grid[0, 0] for core in cores]  # in px of the frame
     seeds = np.stack(cores)
-    for own, other in permutations(range(len(meshes)), 2):
-        seeds[own] &= distances[other] > HAIR_THICKNESS * scales[other] + scales[other] - scales[own]
+    for (index, head), (other_index, other) in permutations(enumerate(heads), 2):
+        doubt = 2 * SKULL_RADII[0] * (1 - other.confidence)  # without any confidence, the skull's whole width
+        margin = (HAIR_THICKNESS - doubt) * other.pose.scale + other.pose.scale - head.pose.scale
+        seeds[index] &= distances[other_index] > margin
     return seeds
 
 
@@ -108,10 +123,9 @@ def _distance_to(mask: np.ndarray) -> np.ndarray:
     return cv2.distanceTransform((~mask).view(np.uint8), cv2.DIST_L2, 3)
 
 
-def _core(points: np.ndarray, to_grid: np.ndarray) -> np.ndarray:
-    """Return the mask (GRID, GRID) bool of the face, skull and neck of a mesh (468, 3)."""
-    pose = load_template().pose_of(points)
-    parts = points, pose.to_image(SKULL), pose.to_image(NECK)
+def _core(head: _Rival, to_grid: np.ndarray) -> np.ndarray:
+    """Return the mask (GRID, GRID) bool of the face, skull and neck."""
+    parts = head.points, head.pose.to_image(SKULL), head.pose.to_image(NECK)
     return np.max([silhouette(transform(to_grid, part[:, :2]), (GRID, GRID)) for part in parts], 0) > 0.5
 
 

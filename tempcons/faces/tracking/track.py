@@ -77,7 +77,7 @@ class Track:
             return False
         return is_replaced(self._previous, self.last)
 
-    def deliver(self, heads: list[TrackedHead], frame: FrameBuffer, others: Sequence[MeshDetection]) -> None:
+    def deliver(self, heads: list[TrackedHead], frame: FrameBuffer, others: Sequence[Measurement]) -> None:
         """Queue the current frame's list ``heads``. This track's head joins it once it is smoothed, maybe later.
 
         Args:
@@ -86,7 +86,7 @@ class Track:
         if self.output:
             self._pending.append(heads)
             self._missed_at_delivery = self.missed
-            foreign = foreign_mask(frame, self.last.measurement.points, [face.measurement.points for face in others])
+            foreign = foreign_mask(frame, self.last.measurement, others)
             self._emit(self.output[0], self.output[1].add(self.last, foreign))
 
     def flush(self) -> None:

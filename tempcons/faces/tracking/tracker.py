@@ -176,7 +176,7 @@ class Tracker:
                 track.output = len(self.people), HeadTracker(self.parser(), self.fps, self.lag)
                 self.people.append(track.person)
                 self.appearances.append(appearance_descriptor(track.last))
-            track.deliver(heads, frame, [other.last for other in self._tracks if other is not track])
+            track.deliver(heads, frame, [other.last.measurement for other in self._tracks if other is not track])
         visible = [track for track in self._tracks if not track.missed]
         self.shows_others.append(bool(visible) and not any(track.output for track in visible))
 

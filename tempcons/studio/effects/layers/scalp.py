@@ -15,9 +15,10 @@ import numpy as np
 from tempcons.base.arrays import blur, mean_within
 from tempcons.compositing.image_ops import disc, fill_holes, ramp
 from tempcons.compositing.layer import Layer, Order
-from tempcons.compositing.matting import above_ears
+from tempcons.compositing.matting import above_ears, behind_occluders
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import MASK_PX, Head
+from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.pose import BROWS_Y
 from tempcons.faces.raster import silhouette
@@ -64,7 +65,8 @@ class ScalpBackground(Layer):
         pose = load_template().pose_of(points)
         near_head = blur(skull, HAIR_MARGIN * unit / 2) > 0.02
         upper = above_ears(pose, view.grid)
-        known = (hair < 0.01) & ~near_head & (upper > 0)
+        is_occluded = view.from_crop(in_front(head.masks, hair=False), head.quad) > 0
+        known = (hair < 0.01) & ~near_head & (upper > 0) & ~is_occluded
         if not known.any():
             return
         background = fill_holes(small, known.astype(np.float32))
@@ -83,7 +85,8 @@ class ScalpBackground(Layer):
             after += view.upsample(stubble * ramp(1 - outside, (0.0, 0.1)))[..., None] * (view.upsample(scalp) - after)
             hole = np.maximum(hole, stubble)
         after += view.upsample(hole * outside)[..., None] * (view.upsample(background) - after)
-        frame.write(view.slices, before, cv2.convertScaleAbs(before + amount * (after - before)))
+        after = cv2.convertScaleAbs(before + amount * (after - before))
+        frame.write(view.slices, before, behind_occluders(head, view, before, after))
 
 
 def _remaining_hair(has_hair_colour: np.ndarray, near_hair: np.ndarray, points: np.ndarray) -> np.ndarray:
