@@ -36,8 +36,9 @@ from tempcons.run import pipeline
 FRAMES = 2
 SMALL_NETWORKS = (
     "family.size=null",
-    *(f"family.flow.{setting}" for setting in ("kind=raft_small", "weights=raft-small", "size=48", "updates=1")),
-    *(f"family.second_flow.{setting}" for setting in ("kind=farneback", "weights=null")),
+    *(f"family.flow.{setting}" for setting in ("weights=raft-small", "size=48", "updates=1")),
+    "~family.second_flow",
+    "+family.second_flow={_target_: tempcons.networks.flow.FarnebackFlow}",
 )
 
 

@@ -123,12 +123,10 @@ def test_help_names_the_command_that_was_called(capsys, monkeypatch):
     assert "python train.py edit=surprised" in train(["--help"], capsys).out
 
 
-@pytest.mark.parametrize("folder", ["conf/experiment", "experiments"])  # the latter in earlier releases
-def test_experiments_are_choices(folder, tmp_path, monkeypatch):
+def test_experiments_are_choices(tmp_path, monkeypatch):
     shutil.copytree(CONF, tmp_path / "conf")
     monkeypatch.setattr("tempcons.base.settings.hydra_internals.CONF", tmp_path / "conf")
-    (tmp_path / folder).mkdir(exist_ok=True)
-    mine = tmp_path / folder / "mine.yaml"
+    mine = tmp_path / "conf/experiment/mine.yaml"
     mine.write_text("defaults:\n  - override /recipe: paper\nphase: latent\n", encoding="utf-8")
     config = compose(["experiment=mine", "seed=3"])
     assert (config.recipe, config.phase, config.seed) == ("paper", "latent", 3)

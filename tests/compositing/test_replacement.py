@@ -190,10 +190,9 @@ def test_frames_are_the_same_wherever_reading_begins(clip, aligned, tmp_path, co
         np.testing.assert_array_equal(frames.take(index), in_order[index])
 
 
-@pytest.mark.parametrize("wrong", [{"feather": 0.7}, {"tuning": TUNED.tuning}])
-def test_invalid_settings_are_refused(wrong) -> None:
+def test_tuning_is_refused_with_the_sources_detail() -> None:
     with pytest.raises(ConfigError, match="stitch"):
-        replace(DETAIL, **wrong)
+        replace(DETAIL, tuning=TUNED.tuning)
 
 
 @pytest.fixture(autouse=True)

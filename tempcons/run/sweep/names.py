@@ -70,6 +70,7 @@ def sweep_folder(root: str, name: str | None, grid: Mapping[str, Any] | None, ta
     return f"{root}/sweeps/{name}"
 
 
+@cache
 def edits() -> str:
     """List the name and description of every edit, one per line, for ``--help``."""
     return "\n".join(f"{name:31}{edit.get('description', '')}" for name, edit in Catalogue().listing("edit").items())
@@ -82,6 +83,6 @@ OmegaConf.register_new_resolver("sweep_folder", sweep_folder, use_cache=True, re
 OmegaConf.register_new_resolver("job_key", lambda *, _root_: job_key(_root_), replace=True)
 OmegaConf.register_new_resolver("run_label", lambda codes, edit: "codes" if codes else edit, replace=True)
 OmegaConf.register_new_resolver("program", program, replace=True)
-OmegaConf.register_new_resolver("edits", cache(edits), replace=True)
+OmegaConf.register_new_resolver("edits", edits, replace=True)
 # Hydra warns because the files in conf/hydra/launcher have the same names as the launchers that they configure.
 warnings.filterwarnings("ignore", message=r"\s*'hydra/launcher/\w+' is validated against ConfigStore")

@@ -37,7 +37,9 @@ class Applied:
     error: TempconsError | None = None
 
 
-def apply_to_all(filters: Sequence[PersonFilter], sources: Iterable[Path], settings: ApplySettings) -> Iterator[Applied]:
+def apply_to_all(
+    filters: Sequence[PersonFilter], sources: Iterable[Path], settings: ApplySettings
+) -> Iterator[Applied]:
     """Apply filters to each video and photo, including those in folders, and yield each outcome when it is ready.
 
     Raises:
@@ -69,7 +71,9 @@ def _list_clips(argument: Path, folder: Path, settings: ApplySettings) -> list[t
     return [(path, folder / argument.resolve().name / path.parent.relative_to(argument)) for path in files]
 
 
-def _apply_once(filters: Sequence[PersonFilter], source: Path, folder: Path, settings: ApplySettings, digest: str) -> Applied:
+def _apply_once(
+    filters: Sequence[PersonFilter], source: Path, folder: Path, settings: ApplySettings, digest: str
+) -> Applied:
     """Reuse the finished result for this source and digest, or write a new one. No other result is overwritten."""
     check_source(source)
     paths = image_paths(source) if source.is_dir() else [source]

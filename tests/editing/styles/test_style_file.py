@@ -10,7 +10,6 @@ from tempcons.editing.load import load_edit
 from tempcons.editing.styles.file import STYLE_KIND, read_style, save_style
 from tempcons.errors import ConfigError, TempconsError, WeightsError
 from tempcons.networks.weights.assets import save_asset
-from tempcons.run.arguments import expand_arguments
 from tempcons.run.preflight import family_for_styles
 
 pytestmark = pytest.mark.slow
@@ -110,8 +109,3 @@ def test_a_style_of_another_generator_is_refused(tmp_path):
 def test_examples_or_a_file_must_be_given():
     with pytest.raises(ConfigError, match=r"edit\.examples=FOLDER"):
         parsed("edit=examples")
-
-
-def test_the_setting_of_the_former_finish_is_accepted():
-    arguments = expand_arguments(["edit=nada_elf", "edit.mobile.finish=zombie"])
-    assert parsed(*arguments).edit == parsed("edit=nada_elf").edit

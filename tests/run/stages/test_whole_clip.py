@@ -114,8 +114,8 @@ def test_a_long_clip_is_measured_on_a_sample_with_its_blink_unless_all_is_asked_
 )
 def test_the_delivered_video_is_measured_around_the_anchor(setting, frames, compared):
     edited = long_edit(frames)
-    steps = SimpleNamespace(edited=edited, person=SimpleNamespace(clip=SimpleNamespace(frame_ids=edited.frame_ids)))
-    span = compared_range(steps, compose(setting).every_frame)
+    clip = SimpleNamespace(frame_ids=edited.frame_ids)
+    span = compared_range(clip, edited.frame_ids[edited.anchor], compose(setting).every_frame)
     assert len(span) == compared
     assert abs(span[compared // 2] - edited.anchor) <= 1
 
