@@ -2,6 +2,8 @@
 
 import json
 import struct
+import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -87,5 +89,8 @@ def test_a_sweep_runs_again_what_a_changed_loss_affects(folder, train):
     assert sorted(log.count("phase1: done") for log in logs) == [0, 1]
     path = folder / "lab" / "warped_l1.py"
     path.write_text(path.read_text(encoding="utf-8").replace("return ", "return 2 * "), encoding="utf-8")
-    printed = train(folder, sweep)
+    # This process is older than the user's files, so it would share no results with the workers.
+    command = [sys.executable, command_line.PROGRAM, *sweep.split()]
+    ended = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=True)
+    printed = ended.stdout + ended.stderr
     assert [printed.count(text) for text in ("phase 1: from the cache", "phase 2: done", "2 done")] == [2, 2, 1]

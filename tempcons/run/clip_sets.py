@@ -24,8 +24,8 @@ def check_single_clip(config: DictConfig, hydra: Any, arguments: Sequence[str]) 
     path = OmegaConf.select(config, CLIP, throw_on_resolution_failure=False)
     if clips_in(path):
         raise ConfigError("clip", f"{path} is a set of clips", remedy)
-    hasclips_in_grid = CLIP in (hydra.sweeper.get("params") or {})
-    if hasclips_in_grid and path == DEMO and CLIP not in map(setting_name, hydra.overrides.task):
+    has_clips_in_grid = CLIP in (hydra.sweeper.get("params") or {})
+    if has_clips_in_grid and path == DEMO and CLIP not in map(setting_name, hydra.overrides.task):
         raise ConfigError("clip", "the experiment has its clips in the grid of a sweep", remedy)
 
 

@@ -1,4 +1,4 @@
-"""Typed progress events. Stages emit them; the time estimate, the log and the page subscribe to them."""
+"""Typed progress events. Stages emit them; the log and the page subscribe to them."""
 
 import time
 from collections.abc import Callable, Iterator
