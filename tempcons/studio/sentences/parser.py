@@ -203,8 +203,9 @@ def _check_possible(prompt: Request) -> None:
         raise ConfigError("edit", f"{prompt.text!r} is a style, which a prompt can't make", remedy)
     for word in terms:
         if word in known.IMPOSSIBLE:
-            finding = f"{prompt.text!r} can't be made: {known.IMPOSSIBLE[word]}"
-            raise ConfigError("edit", finding, f"a run with {target} tries it anyway")
+            reason, *remedies = known.IMPOSSIBLE[word].split("; ")
+            remedies.append(f"a run with {target} tries it anyway")
+            raise ConfigError("edit", f"{prompt.text!r} can't be made: {reason}", "; ".join(remedies))
 
 
 def _nearest(prompt: str) -> str:

@@ -61,10 +61,10 @@ entries:
   chubby: {filter: chubby, group: weight, phrases: [overweight, obese, heavier, plumper, fatten, rounder, fuller cheeks, puffy cheeks]}
   slim: {filter: slim, group: weight, phrases: [skinnier, slender, lean, leaner, narrower, slimming]}
 
-# What can't be made: why, and the words that ask for it.
+# What can't be made: why, with any remedies after semicolons, and the words that ask for it.
 impossible:
   no edit reaches that far beyond the head: mohawk mohican ponytail pigtails horns antlers wings
-  the generator renders no drawings on the skin, but you can paint them on a keyframe: tattoo tattoos facepaint
+  the generator renders no drawings on the skin; paint them on a keyframe, or see tempcons paint: tattoo tattoos facepaint
   only the head is edited: >-
     background backdrop clothes clothing outfit shirt tshirt hoodie sweater suit tuxedo dress jacket coat tie necklace body muscles
     muscular taller hands sky voice audio music subtitles watermark logo

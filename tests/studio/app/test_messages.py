@@ -23,7 +23,7 @@ def test_messages_depend_on_the_type_and_not_on_the_wording():
     ("text", "message"),
     [
         ("smile:x", "'x' in 'smile:x' is not a strength"),
-        ("a tattoo", "'a tattoo' can't be made: the generator renders no drawings on the skin, but you can paint"),
+        ("a tattoo", "'a tattoo' can't be made: the generator renders no drawings on the skin; paint them on a"),
         ("anime style", "and drop it on the page; ready styles: cartoon"),
     ],
 )

@@ -119,8 +119,8 @@ def test_after_a_restart_the_page_says_what_was_lost_and_works(browser, serve, c
         browser.open_file(clips["first"])
         browser.drop(own)
         browser.picture("own:")
-        endless = {"settings": ["edit=smile", "phase1.steps=9999"]}
-        browser.page.request.post(f"{address}/clips/{browser.clip_id}/run", data=endless)
+        slow = {"person": "nada_sketch:1", "quality": "best"}
+        browser.page.request.post(f"{address}/clips/{browser.clip_id}/save", params=slow)
         browser.page.locator("#stop").wait_for()
     browser.message("The program has ended").wait_for()
     with serve(urlsplit(address).port):

@@ -12,8 +12,9 @@ export async function request(path, options) {
   const response = await fetch(path, options).catch(() => {
     throw new Error(ENDED);
   });
-  instance ??= response.headers.get("X-Instance");
-  if (instance !== response.headers.get("X-Instance")) {
+  const answering = response.headers.get("X-Instance"); // null if another program answers, such as a proxy
+  instance ??= answering;
+  if (answering && answering !== instance) {
     handleRestart?.();
     handleRestart = null; // other requests notice it too
     await new Promise(() => {}); // the caller's state is void, so it never goes on

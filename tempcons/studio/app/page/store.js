@@ -42,9 +42,9 @@ export const currentFace = () => store.clip?.faces.find(({ place, chosen }) => c
 export const formatPerson = (list, place) => list.map(({ name, strength }) => `${name}:${strength}`).join("+") + (place ? `@${place}` : "");
 
 // Change each person's own list, so that an edit for everybody keeps their other edits.
+// The caller announces "edit" once all of its changes are made, so that no picture shows a half-made choice.
 function updateChoices(update, where = places()) {
   for (const place of where) store.edit.people[place] = update(choicesOf(place));
-  emit("edit");
 }
 
 // A style redraws the whole face, and so replaces the generator's other edits.
@@ -68,7 +68,10 @@ export function turnOn(tile, where) {
 
 export const turnOff = (names, where) => updateChoices((list) => list.filter(({ name }) => !names.includes(name)), where);
 
-export const setStrength = (name, strength) => updateChoices((list) => list.map((choice) => (choice.name === name ? { name, strength } : choice)));
+export function setStrength(name, strength) {
+  updateChoices((list) => list.map((choice) => (choice.name === name ? { name, strength } : choice)));
+  emit("edit");
+}
 
 // Show somebody else's edits, or everybody's. That changes none of them.
 export function setWho(who) {

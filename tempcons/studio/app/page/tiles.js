@@ -4,7 +4,7 @@ import { request } from "./api.js";
 import { $, create, icon } from "./dom.js";
 import { showError, showMessage } from "./messages.js";
 import {
-  asksWho, choices, commit, currentFace, formatPerson, isPrompt, on, partsOf, places, setStrength, store, turnOff, turnOn, wearers,
+  asksWho, choices, commit, currentFace, emit, formatPerson, isPrompt, on, partsOf, places, setStrength, store, turnOff, turnOn, wearers,
 } from "./store.js";
 import { keepOneTabStop } from "./tile_keys.js";
 import { formatMinutes } from "./waits.js";
@@ -29,11 +29,13 @@ export function choose(names, where) {
     const dropped = turnOn(store.tiles.get(name), where);
     if (dropped) showMessage(`${dropped.label} was turned off: more than three changes of the face would smear it.`, { kind: "brief" });
   }
+  emit("edit");
   commit();
 }
 
 export function unchoose(names, where) {
   turnOff(names, where);
+  emit("edit");
   commit();
 }
 
