@@ -1,16 +1,20 @@
 """Refine the parsers' coarse masks against the frame, at its own resolution."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 
 import cv2
 import numpy as np
 
 from tempcons.base.arrays import pixel_grid
-from tempcons.compositing.image_ops import bounding_box, guided_filter, ramp
+from tempcons.compositing.image_ops import bounding_box, channel_max, guided_filter, ramp
 from tempcons.compositing.viewport import Viewport
+from tempcons.faces.captions import lift_letters
 from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.pose import Pose
+from tempcons.video.buffer import FrameBuffer, RgbBuffer, full_window
 
 # The guided filter's radius in eye distances, and its regularisation in squared intensity.
 MATTE_RADIUS, MATTE_EPS = 0.07, 30.0
@@ -46,6 +50,24 @@ def behind_occluders(head: Head, view: Viewport, before: np.ndarray, after: np.n
     after = after.copy()
     after[part.slices] = cv2.blendLinear(before[part.slices], after[part.slices], alpha, 1 - alpha)
     return after
+
+
+@contextmanager
+def behind_captions(head: Head, frame: FrameBuffer) -> Iterator[FrameBuffer]:
+    """Yield the frame without the captions on a head. What is rendered into that reaches the frame behind them."""
+    if not len(head.captions):
+        yield frame
+        return
+    source = frame.read(full_window(frame))
+    clean, letters = lift_letters(source, head.captions)
+    canvas = RgbBuffer(clean)
+    yield canvas
+    (left, top), (right, bottom) = bounding_box(channel_max(cv2.absdiff(canvas.pixels, clean)) > 0).tolist()
+    if right > left:
+        window = slice(top, bottom), slice(left, right)
+        change = cv2.subtract(canvas.pixels[window], clean[window], dtype=cv2.CV_32F)
+        change *= 1 - letters[window][..., None]
+        frame.write(window, source[window], cv2.add(source[window], change, dtype=cv2.CV_8U))
 
 
 def above_ears(pose: Pose, size: tuple[int, int], heights: tuple[float, float] = EARS_Y) -> np.ndarray:

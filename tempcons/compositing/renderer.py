@@ -3,7 +3,8 @@
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from tempcons.compositing.layer import Layer, in_stack_order
+from tempcons.compositing.layer import Layer, Order, in_stack_order
+from tempcons.compositing.matting import behind_captions
 from tempcons.faces.head import Head, TrackedHead
 from tempcons.video.buffer import FrameBuffer
 
@@ -49,5 +50,11 @@ class Renderer:
             layer.render_background(frame_id, frame, [head for head, _ in heads], amount)
         # The largest head is the nearest, so it is rendered last.
         for head, track in sorted(heads, key=lambda tracked: tracked.head.pose.scale):
-            for layer in in_stack_order(self._fitted[track]):
+            layers = in_stack_order(self._fitted[track])
+            # These are made from the frames as they are, with their captions.
+            replacements = [layer for layer in layers if layer.order == Order.REPLACEMENT]
+            for layer in replacements:
                 layer.render(head, frame, amount)
+            with behind_captions(head, frame) as canvas:
+                for layer in layers[len(replacements) :]:
+                    layer.render(head, canvas, amount)

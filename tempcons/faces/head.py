@@ -1,11 +1,12 @@
 """The geometry of one head in one frame: everything that is needed to render a layer on its mesh."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from typing import NamedTuple
 
 import numpy as np
 
+from tempcons.faces.captions import NO_LINES
 from tempcons.faces.mesh import OUTER_LIPS
 from tempcons.faces.mesh_tracking import mesh_in_crop
 from tempcons.faces.pose import Pose
@@ -47,6 +48,8 @@ class Head:
     frame_id: int = 0  # set by the renderer, for layers that belong to one clip
     # (MASK_PX, MASK_PX) float32 on the wide crop: how far each pixel belongs to another head. None if none is near.
     foreign: np.ndarray | None = None
+    # (N, 4) boxes of the burnt-in lines of text on the face. The mesh and the masks describe what is behind them.
+    captions: np.ndarray = field(default_factory=NO_LINES.copy)
 
     @cached_property
     def pose(self) -> Pose:

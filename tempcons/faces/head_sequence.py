@@ -9,12 +9,15 @@ import cv2
 import numpy as np
 
 from tempcons.base.frames import Positions
+from tempcons.faces.captions import line_corners
+from tempcons.faces.crop import source_to_crop, transform
 from tempcons.faces.head import MASK_PX, Head, Masks
 from tempcons.faces.mesh_tracking import mesh_in_crop
 from tempcons.faces.pose import Pose
+from tempcons.faces.raster import fill_polygon
 from tempcons.faces.template import load_template
 
-ENCODED = "encoded_masks", "encoded_foreign"  # the fields whose entries differ in length
+RAGGED = "encoded_masks", "encoded_foreign", "captions"  # the fields whose entries differ in length
 
 
 @dataclass(frozen=True)
@@ -28,6 +31,7 @@ class HeadSequence:
     light: np.ndarray  # (T, 3)
     encoded_masks: np.ndarray  # (T,) object array of PNG bytes; decoded masks would take too much memory
     encoded_foreign: np.ndarray  # (T,) likewise; no bytes stand for None
+    captions: np.ndarray  # (T,) object array of boxes (N, 4)
 
     def __len__(self) -> int:
         return len(self.points)
@@ -40,8 +44,9 @@ class HeadSequence:
         """Return the head of one frame."""
         points = self.points[index].astype(np.float64)
         confidence = float(self.confidence[index])
-        crop = self.quads[index], self.light[index], self.masks(index)
-        return Head(points, self.velocity[index], confidence, *crop, foreign=self.foreign(index))
+        crop = self.quads[index], self.light[index], self._parsed(index)
+        foreign = self.foreign(index)
+        return Head(points, self.velocity[index], confidence, *crop, foreign=foreign, captions=self.captions[index])
 
     def pose(self, index: int) -> Pose:
         """Return the head pose, in source pixels."""
@@ -52,7 +57,14 @@ class HeadSequence:
         return mesh_in_crop(self.points[index], self.quads[index], MASK_PX)
 
     def masks(self, index: int) -> Masks:
-        """Decode the parser's masks (MASK_PX, MASK_PX) on the head crop."""
+        """Return the masks (MASK_PX, MASK_PX) of the head crop as the source has it, where captions are occluders."""
+        masks = self._parsed(index)
+        for line in transform(source_to_crop(self.quads[index], MASK_PX), line_corners(self.captions[index])):
+            covered = fill_polygon(line, (MASK_PX, MASK_PX))
+            masks = masks._replace(face=masks.face * (1 - covered), occluder=np.maximum(masks.occluder, covered))
+        return masks
+
+    def _parsed(self, index: int) -> Masks:
         return Masks(*cv2.split(_decode(self.encoded_masks[index])))
 
     def foreign(self, index: int) -> np.ndarray | None:
@@ -67,13 +79,13 @@ def pack_heads(heads: Iterable[Head]) -> dict[str, np.ndarray]:
     for head in heads:
         row = {"points": head.points.astype(np.float32), "velocity": head.velocity, "confidence": head.confidence}
         row |= {"quads": head.quad, "light": head.light}
-        for name, masks in zip(ENCODED, (cv2.merge(head.masks), head.foreign), strict=True):
-            png = np.zeros(0, np.uint8) if masks is None else _encode(masks)
-            row |= {name: png, f"{name}_bytes": len(png)}
+        foreign = np.zeros(0, np.uint8) if head.foreign is None else _encode(head.foreign)
+        for name, entry in zip(RAGGED, (_encode(cv2.merge(head.masks)), foreign, head.captions), strict=True):
+            row |= {name: entry, f"{name}_length": len(entry)}
         for name, value in row.items():
             columns[name].append(value)
     return {
-        name: np.concatenate(values) if name in ENCODED else np.array(values, order="C")
+        name: np.concatenate(values) if name in RAGGED else np.array(values, order="C")
         for name, values in columns.items()
     }
 
@@ -81,8 +93,8 @@ def pack_heads(heads: Iterable[Head]) -> dict[str, np.ndarray]:
 def unpack_heads(arrays: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
     """Convert the result of :func:`pack_heads` to the fields of :class:`HeadSequence`; other arrays pass through."""
     unpacked = dict(arrays)
-    for name in ENCODED:
-        ends = np.cumsum(unpacked.pop(f"{name}_bytes"))
+    for name in RAGGED:
+        ends = np.cumsum(unpacked.pop(f"{name}_length"))
         unpacked[name] = np.fromiter(np.split(arrays[name], ends[:-1]), object)
     return unpacked
 

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 import cv2
 import numpy as np
 
 from tempcons.faces import mesh
+from tempcons.faces.captions import NO_LINES, find_lines, lift_letters
 from tempcons.faces.crop import crop_to_source, sample_affine, side_px, transform
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.lids import refine_lids
@@ -39,6 +40,7 @@ class HeadImage:
     pixels: np.ndarray  # (h, w, 3) uint8
     window: Window  # the region in the frame
     to_frame: np.ndarray  # (2, 3) affine map from these pixels to the frame's
+    captions: np.ndarray = field(default_factory=NO_LINES.copy)  # those that were removed; see ``Head.captions``
 
     @classmethod
     def around(cls, frame: FrameBuffer, points: np.ndarray) -> HeadImage:
@@ -61,6 +63,14 @@ class HeadImage:
         else:
             reduction = step
         return cls(pixels, window, np.column_stack([reduction * np.eye(2), low + (reduction - 1) / 2]))
+
+    def without_captions(self, points: np.ndarray) -> HeadImage:
+        """Remove the lines of text that touch a mesh (468, 3), which is given in these pixels."""
+        lines = find_lines(self.pixels, points, load_template().pose_of(points).scale)
+        if not len(lines):
+            return self
+        in_frame = transform(self.to_frame, lines.reshape(-1, 2)).reshape(-1, 4)
+        return replace(self, pixels=lift_letters(self.pixels, lines)[0], captions=in_frame)
 
     @cached_property
     def from_frame(self) -> np.ndarray:
@@ -129,6 +139,7 @@ def detect_mesh(
     """
     image = HeadImage.around(frame, seed)
     seed = map_mesh(image.from_frame, seed)
+    image = image.without_captions(seed)
     if is_coarse:
         seed = mesh.load_face_mesh()(image.pixels, mesh.face_window(seed))[0]
     if recent is None:

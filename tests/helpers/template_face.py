@@ -23,6 +23,7 @@ def geometry_of(aligned, points=None, masks=(1, 0, 0, 0), worn=(False, False, Fa
         light=np.full((count, 3), 150.0),
         encoded_masks=np.fromiter([png] * count, object),
         encoded_foreign=np.fromiter([np.zeros(0, np.uint8)] * count, object),
+        captions=np.fromiter([np.zeros((0, 4))] * count, object),
         tracks=np.searchsorted(aligned.cuts, aligned.frame_ids, "right"),
         people=np.searchsorted(aligned.cuts, aligned.frame_ids, "right"),
         worn=np.broadcast_to(worn, (count, 3)),

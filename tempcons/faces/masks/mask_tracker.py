@@ -9,7 +9,9 @@ from tempcons.faces.crop import source_to_crop, transform
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks import hands
 from tempcons.faces.masks.skin_model import DISC, SQUARE
+from tempcons.faces.masks.tongue import find_tongue
 from tempcons.faces.mesh_detection import MeshDetection, log_colours
+from tempcons.faces.mesh_tracking import mesh_in_crop
 from tempcons.faces.template import load_template
 
 HAND_RADIUS = 2.2  # hands are tracked within this many eye distances of the face's centre
@@ -50,7 +52,12 @@ class MaskTracker:
             self._last_parse = self.now
             face = (self._parsed[0][::2, ::2, 0] > 0.5).view(np.uint8)
             self._band = cv2.dilate(face, np.ones((11, 11), np.uint8)) > cv2.erode(face, DISC)
-        return self._parsed
+        masks, outline = self._parsed
+        # A tongue doesn't cross the face's outline, so it is looked for in every frame.
+        if (tongue := find_tongue(crop, mesh_in_crop(detection.measurement.points, quad, MASK_PX))) is not None:
+            masks = masks.copy()
+            masks[tongue > 0, :3] = 0, 0, 1
+        return masks, outline
 
     def parse(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         """Return the masks and the head's silhouette in the current frame; see ``Parser``."""

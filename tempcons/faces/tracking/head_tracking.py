@@ -37,6 +37,7 @@ class _Observation:
     # Corrections of the lids. They are added after smoothing, so that a blink neither lags nor moves the whole head.
     lid_offsets: np.ndarray
     foreign: np.ndarray | None  # see ``Head.foreign``
+    captions: np.ndarray
 
 
 class HeadTracker:
@@ -73,7 +74,8 @@ class HeadTracker:
         light = (weights @ crop.reshape(-1, 3).astype(np.float32) / weights.sum() + 1).astype(np.float64)
         sums = masks.copy(), np.ones((MASK_PX, MASK_PX), np.float32)
         crops = detection.image.flow_crop(quad), log_colours(crop)
-        new = _Observation(measurement, quad, light, *crops, masks, *sums, detection.lid_offsets(), foreign)
+        lids = detection.lid_offsets()
+        new = _Observation(measurement, quad, light, *crops, masks, *sums, lids, foreign, detection.image.captions)
         step = None
         if self._recent:
             old = self._recent[-1]
@@ -109,8 +111,8 @@ class HeadTracker:
             points = meshes[index] + observation.lid_offsets
             confidence = observation.measurement.confidence
             foreign = None if observation.foreign is None else np.rint(255 * observation.foreign) / 255
-            head = Head(points, velocity, confidence, observation.quad, observation.light, masks, foreign=foreign)
-            heads.append(head)
+            crop = observation.quad, observation.light, masks
+            heads.append(Head(points, velocity, confidence, *crop, foreign=foreign, captions=observation.captions))
         return heads
 
 
