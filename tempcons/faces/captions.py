@@ -14,18 +14,25 @@ from tempcons.base.arrays import masked_blur
 from tempcons.faces import mesh
 
 NO_LINES = np.zeros((0, 4))
-# Least intensity of a letter in red and green, so that white and yellow count, and its least contrast.
+# A stroke's least contrast, and the least sum of that and its intensity: a thin stroke blurs into a dark face, and is
+# darker than a bold one.
 # Lower: highlights and grey hair count as strokes. Higher: small or thin letters are missed.
-MIN_INTENSITY, MIN_CONTRAST = 190, 50
+MIN_CONTRAST, MIN_SUM = 50, 240
 MAX_STROKE = 0.25  # width of the boldest stroke. Lower: large letters are missed. Higher: bright skin counts.
 MAX_GAP = 0.25  # between the letters and words of a line. Lower: a line falls apart. Higher: it takes in a bright ear.
 MIN_HEIGHT, MAX_HEIGHT = 0.08, 1.0  # of a line
 MIN_ASPECT = 2  # a line's width over its height
 # Strokes that a typical row of a line crosses. Lower: teeth and reflections count. Higher: a short word is missed.
 MIN_STROKES = 5
+# The least step in intensity along the top and along the bottom of a line. Glasses, white beards and embroidery reached
+# 15 in 18 clips at four exposures. Of 400 lines in eight styles, nearly all had more than 27.
+MIN_EDGE = 20
 # The rows of a line have at least this fraction of the strokes of its fullest row; ascenders and descenders have fewer.
 BODY_FRACTION = 0.5
-MARGIN = 0.8  # around the body of a line, in its heights: room for ascenders, descenders and an outline
+# Letters are lifted this far beside and above the body of a line, in its heights: a faint last word may have been
+# missed, and there are ascenders and descenders.
+MARGINS = np.array([3, 0.8])
+INK_TOLERANCE = 20  # a pixel within this of the strokes' colour is a part of the caption, however wide
 OUTLINE = 0.22  # how far a letter's outline or shadow reaches, in the heights of the line's body
 # A pixel next to a letter counts increasingly as its outline between these differences from the picture behind it.
 OPAQUE_RAMP = 15, 45
@@ -39,7 +46,7 @@ def find_lines(image: np.ndarray, points: np.ndarray, scale: float) -> np.ndarra
         points, scale: the face's mesh (468, 3) and its eye distance, in pixels of the image.
     """
     low = points[:, :2].min(0)
-    high = points[:, :2].max(0) + [0, 0.3 * scale]  # a beard hangs below the chin
+    high = points[:, :2].max(0) + np.array([0, 0.3 * scale])  # a beard hangs below the chin
     left, top = (low - MAX_HEIGHT * scale / 2).clip(0).astype(int).tolist()
     right, bottom = (high + MAX_HEIGHT * scale / 2).clip(0).astype(int).tolist()
     window = image[top:bottom, left:right]
@@ -55,10 +62,12 @@ def find_lines(image: np.ndarray, points: np.ndarray, scale: float) -> np.ndarra
         if width < MIN_ASPECT * MIN_HEIGHT * scale or height < MIN_HEIGHT * scale:
             continue
         for start, stop in _bodies(counted[y : y + height, x : x + width]):
-            box = np.array([x, y + start, x + width, y + stop]) + np.tile([left, top], 2)
-            is_line = MIN_HEIGHT * scale <= stop - start <= min(MAX_HEIGHT * scale, width / MIN_ASPECT)
-            if is_line and (box[:2] < high).all() and (box[2:] > low).all():
-                lines.append(box)
+            box = np.array([x, y + start, x + width, y + stop])
+            corners = box.reshape(2, 2) + np.array([left, top])
+            has_shape = MIN_HEIGHT * scale <= stop - start <= min(MAX_HEIGHT * scale, width / MIN_ASPECT)
+            is_on_face = (corners[0] < high).all() and (corners[1] > low).all()
+            if has_shape and is_on_face and _level_edges(window, box) > MIN_EDGE:
+                lines.append(corners)
     return np.array(lines, float).reshape(-1, 4)
 
 
@@ -70,17 +79,29 @@ def _bodies(strokes: np.ndarray) -> list[tuple[int, int]]:
     return [(start, stop) for start, stop in runs if np.median(crossings[start:stop]) >= MIN_STROKES]
 
 
+def _level_edges(image: np.ndarray, box: np.ndarray) -> float:
+    """Return the step in the rows' mean intensity at the top or the bottom of a box (4,), whichever is smaller."""
+    left, top, right, bottom = box.tolist()
+    steps = np.abs(np.diff(_intensity(image[:, left:right]).mean(1), prepend=np.nan))
+    reach = max(1, round((bottom - top) / 5))
+    return min(np.nanmax(steps[max(row - reach, 0) : row + reach + 1], initial=0) for row in (top, bottom))
+
+
 def lift_letters(image: np.ndarray, lines: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     """Return an image (H, W, 3) uint8 without the letters of some lines (N, 4), and their opacity (H, W) float32."""
     clean = image.copy()
     opacity = np.zeros(image.shape[:2], np.float32)
     for line in lines:
         height = line[3] - line[1]
-        left, top, right, bottom = np.rint(line + MARGIN * height * np.array([-1, -1, 1, 1])).clip(0).astype(int)
+        left, top, right, bottom = np.rint(line + height * np.concatenate([-MARGINS, MARGINS])).clip(0).astype(int)
         box = np.s_[top:bottom, left:right]
         if not (pixels := clean[box].astype(np.float32)).size:
             continue
         letters = _strokes(clean[box], height / 2)
+        if not letters.any():
+            continue
+        # Between dark letters on a white plate, the strokes are that plate.
+        letters |= np.abs(pixels - np.median(pixels[letters > 0], axis=0)).max(2) < INK_TOLERANCE
         reach = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (_odd(2 * OUTLINE * height + 2),) * 2)
         near = cv2.dilate(letters, reach).astype(np.float32)
         behind = masked_blur(pixels, 1 - near, height / 3)
@@ -100,10 +121,14 @@ def line_corners(lines: np.ndarray) -> np.ndarray:
 
 def _strokes(image: np.ndarray, width: float) -> np.ndarray:
     """Return the uint8 0/1 mask (H, W) of what is bright and at most ``width`` px wide in an image (H, W, 3)."""
-    red, green, _ = cv2.split(image)
-    intensity = cv2.min(red, green)
+    intensity = _intensity(image)
     contrast = cv2.morphologyEx(intensity, cv2.MORPH_TOPHAT, np.ones((_odd(width),) * 2, np.uint8))
-    return ((intensity >= MIN_INTENSITY) & (contrast >= MIN_CONTRAST)).view(np.uint8)
+    return ((cv2.add(intensity, contrast) >= MIN_SUM) & (contrast >= MIN_CONTRAST)).view(np.uint8)
+
+
+def _intensity(image: np.ndarray) -> np.ndarray:
+    """Return the lesser (H, W) of red and green, which is high in white and in yellow."""
+    return cv2.min(cv2.extractChannel(image, 0), cv2.extractChannel(image, 1))
 
 
 def _odd(length: float) -> int:
