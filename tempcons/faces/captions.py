@@ -21,6 +21,7 @@ MIN_CONTRAST, MIN_SUM = 50, 240
 MAX_STROKE = 0.25  # width of the boldest stroke. Lower: large letters are missed. Higher: bright skin counts.
 MAX_GAP = 0.25  # between the letters and words of a line. Lower: a line falls apart. Higher: it takes in a bright ear.
 MIN_HEIGHT, MAX_HEIGHT = 0.08, 1.0  # of a line
+SURROUNDINGS = np.array([1, MAX_HEIGHT / 2])  # how far beside and above the face a line is followed
 MIN_ASPECT = 2  # a line's width over its height
 # Strokes that a typical row of a line crosses. Lower: teeth and reflections count. Higher: a short word is missed.
 MIN_STROKES = 5
@@ -47,8 +48,8 @@ def find_lines(image: np.ndarray, points: np.ndarray, scale: float) -> np.ndarra
     """
     low = points[:, :2].min(0)
     high = points[:, :2].max(0) + np.array([0, 0.3 * scale])  # a beard hangs below the chin
-    left, top = (low - MAX_HEIGHT * scale / 2).clip(0).astype(int).tolist()
-    right, bottom = (high + MAX_HEIGHT * scale / 2).clip(0).astype(int).tolist()
+    left, top = (low - SURROUNDINGS * scale).clip(0).astype(int).tolist()
+    right, bottom = (high + SURROUNDINGS * scale).clip(0).astype(int).tolist()
     window = image[top:bottom, left:right]
     if not window.size or not (strokes := _strokes(window, MAX_STROKE * scale)).any():
         return NO_LINES

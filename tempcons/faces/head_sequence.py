@@ -59,10 +59,15 @@ class HeadSequence:
     def masks(self, index: int) -> Masks:
         """Return the masks (MASK_PX, MASK_PX) of the head crop as the source has it, where captions are occluders."""
         masks = self._parsed(index)
+        captions = self.caption_mask(index)
+        return masks._replace(face=masks.face * (1 - captions), occluder=np.maximum(masks.occluder, captions))
+
+    def caption_mask(self, index: int) -> np.ndarray:
+        """Return the mask (MASK_PX, MASK_PX) float32 of the lines of text in the head crop."""
+        mask = np.zeros((MASK_PX, MASK_PX), np.float32)
         for line in transform(source_to_crop(self.quads[index], MASK_PX), line_corners(self.captions[index])):
-            covered = fill_polygon(line, (MASK_PX, MASK_PX))
-            masks = masks._replace(face=masks.face * (1 - covered), occluder=np.maximum(masks.occluder, covered))
-        return masks
+            mask = np.maximum(mask, fill_polygon(line, mask.shape))
+        return mask
 
     def _parsed(self, index: int) -> Masks:
         return Masks(*cv2.split(_decode(self.encoded_masks[index])))

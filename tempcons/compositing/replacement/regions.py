@@ -68,10 +68,10 @@ def lower_face_mask(geometry: Geometry, index: int, size: int) -> np.ndarray:
 
 
 def occlusion_mask(geometry: Geometry, index: int, size: int) -> np.ndarray:
-    """Return a mask (size, size) in [0, 1] of hands and objects that occlude the face, and of other people."""
+    """Return a mask (size, size) in [0, 1] of hands and objects on the face, captions, and other people."""
     occluder = in_front(geometry.masks(index), hair=False)
     face = cv2.blur(cv2.dilate(silhouette(geometry.in_masks(index), occluder.shape), disc(5)), (3, 3))
-    occluded = geometry.to_crop(index, occluder * face, size)
+    occluded = geometry.to_crop(index, np.maximum(occluder * face, geometry.caption_mask(index)), size)
     if (foreign := geometry.foreign(index)) is None:
         return occluded
     wide = wide_quad(geometry.quads[index], geometry.pose(index).scale)

@@ -45,7 +45,7 @@ MAX_COST = 1.0
 MIN_EDGE = 0.02
 # Two heads share the pixels whose costs differ by less. Lower: their border flickers. Higher: their edits mix.
 SHARED_COST = 0.04
-SWEEPS = 3  # a path may change between rows and columns twice in each
+SWEEPS = 2  # a path may change between rows and columns twice in each
 
 
 class _Rival(NamedTuple):
