@@ -24,3 +24,23 @@ def test_edit_that_is_never_visible_is_rejected():
         Span(3, 3)
     with pytest.raises(ConfigError, match=r"0\.00 s to 6\.00 s"):
         Span(9).check(TIMES)
+
+
+def test_a_time_that_is_rounded_to_milliseconds_means_its_frame():
+    weights = Span(0.417, 0.667, 0).weights(np.arange(24) / 24)
+    assert np.flatnonzero(weights).tolist() == list(range(10, 16))
+
+
+@pytest.mark.parametrize(
+    ("span", "expected"),
+    [
+        (Span(1, 5, 10), [0, 0, 0.5, 1, 0.5, 0, 0]),
+        (Span(2, 3, 10), [0, 0, 1, 0, 0, 0, 0]),
+        (Span(4, None, 10), [0, 0, 0, 0, 0, 0.5, 1]),
+        (Span(None, 2, 10), [1, 0.5, 0, 0, 0, 0, 0]),
+        (Span(1, 6, 1), [0, 0, 1, 1, 1, 1, 0]),
+        (Span(9), [0] * 7),
+    ],
+)
+def test_a_fade_is_shortened_until_a_frame_shows_the_whole_edit(span, expected):
+    assert span.within(TIMES).weights(TIMES).tolist() == expected

@@ -5,12 +5,10 @@ from typing import Literal
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import disc, guided_filter, load_crop, ramp, smoothstep
+from tempcons.compositing.image_ops import disc, guided_filter, ramp, smoothstep
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
-from tempcons.faces.head import MASK_PX
-from tempcons.faces.masks.occlusion import in_front, opacity
-from tempcons.faces.masks.parsing import background_mask
+from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.masks.wide_crop import from_wide_crop, wide_quad
 from tempcons.faces.pose import BROWS_Y
 from tempcons.faces.raster import silhouette
@@ -71,14 +69,11 @@ def occlusion_mask(geometry: Geometry, index: int, size: int) -> np.ndarray:
     """Return a mask (size, size) in [0, 1] of hands and objects on the face, captions, and other people."""
     occluder = in_front(geometry.masks(index), hair=False)
     face = cv2.blur(cv2.dilate(silhouette(geometry.in_masks(index), occluder.shape), disc(5)), (3, 3))
-    occluded = geometry.to_crop(index, np.maximum(occluder * face, geometry.caption_mask(index)), size)
-    if (foreign := geometry.foreign(index)) is None:
-        return occluded
-    wide = wide_quad(geometry.quads[index], geometry.pose(index).scale)
-    foreign = from_wide_crop(foreign, wide, geometry.aligned.quads[index], size)
-    # An edit may grow into the background between two heads.
-    background = background_mask(load_crop(geometry.aligned.frames, index, MASK_PX).clip(0, 255).astype(np.uint8))
-    return np.maximum(occluded, foreign * cv2.resize(opacity(1 - background), (size, size)))
+    counted = np.maximum(face, geometry.caption_mask(index))
+    if (foreign := geometry.foreign(index)) is not None:
+        quad = geometry.quads[index]
+        counted = np.maximum(counted, from_wide_crop(foreign, wide_quad(quad, geometry.pose(index).scale), quad))
+    return geometry.to_crop(index, occluder * counted, size)
 
 
 def extend_to_hair(face: np.ndarray) -> np.ndarray:

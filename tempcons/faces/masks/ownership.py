@@ -17,7 +17,8 @@ import numpy as np
 from tempcons.base.arrays import pixel_grid
 from tempcons.faces.crop import side_px, source_to_crop, transform
 from tempcons.faces.head import MASK_PX
-from tempcons.faces.masks.wide_crop import HALF_SIDE, read_crop, wide_quad
+from tempcons.faces.masks.skin_model import SQUARE
+from tempcons.faces.masks.wide_crop import HALF_SIDE, from_wide_crop, read_crop, wide_quad
 from tempcons.faces.mesh_detection import log_colours
 from tempcons.faces.mesh_tracking import Measurement, head_quad
 from tempcons.faces.pose import Pose
@@ -60,15 +61,28 @@ class _Rival(NamedTuple):
         return cls(face.points, face.confidence, load_template().pose_of(face.points))
 
 
-def foreign_mask(frame: FrameBuffer, face: Measurement, others: Sequence[Measurement]) -> np.ndarray | None:
-    """Return how far each pixel around a head belongs to other heads. The background is divided among them too.
+class Neighbours(NamedTuple):
+    """The other heads around a head. Masks are (MASK_PX, MASK_PX) float32 in [0, 1], on its wide crop."""
 
-    Args:
-        face, others: the head's mesh, and those of all other faces in the frame.
+    quad: np.ndarray  # (4, 2) the corners of that crop
+    foreign: np.ndarray  # how far each pixel belongs to them; the background is divided among the heads too
+    cores: np.ndarray  # their faces, skulls and necks
 
-    Returns:
-        A mask (MASK_PX, MASK_PX) float32 in [0, 1] on the head's wide crop; None if no other head reaches into that.
-    """
+    def as_occluders(self, masks: np.ndarray, outline: np.ndarray, quad: np.ndarray) -> np.ndarray:
+        """Turn these heads into occluders in a parser's masks (MASK_PX, MASK_PX, 4) of the head crop at a quad.
+
+        Args:
+            outline: (MASK_PX, MASK_PX) the parser's silhouette. It has their hair, but may lack their faces.
+        """
+        foreign = from_wide_crop(self.foreign, self.quad, quad)
+        heads = np.maximum(outline, from_wide_crop(self.cores, self.quad, quad))
+        own = masks * cv2.merge([1 - foreign] * 4)
+        own[..., 2] = np.maximum(masks[..., 2], foreign * heads)
+        return own
+
+
+def find_neighbours(frame: FrameBuffer, face: Measurement, others: Sequence[Measurement]) -> Neighbours | None:
+    """Divide a face's wide crop between it and all other faces in the frame; None if none of them reaches into it."""
     if not others:
         return None
     own = _Rival.of(face)
@@ -79,22 +93,14 @@ def foreign_mask(frame: FrameBuffer, face: Measurement, others: Sequence[Measure
     to_grid = source_to_crop(quad, GRID)
     heads = own, *near
     limits = np.stack([MAX_COST * _distance_from_skull(head.pose, to_grid) for head in heads])
-    costs = np.where(_seeds(heads, to_grid), 0, limits)
+    cores = np.stack([_core(head, to_grid) for head in heads])
+    costs = np.where(_seeds(heads, cores, to_grid), 0, limits)
     colours = log_colours(read_crop(frame, quad)[0])
     own_cost, foreign_cost = _geodesic(np.stack([costs[0], costs[1:].min(0)]), colours)
     excess = cv2.resize(own_cost - foreign_cost, (MASK_PX, MASK_PX))
-    return (0.5 + excess / (2 * SHARED_COST)).clip(0, 1)
-
-
-def without_foreign(masks: np.ndarray, outline: np.ndarray, foreign: np.ndarray) -> np.ndarray:
-    """Turn the parts of other heads in a parser's masks (MASK_PX, MASK_PX, 4) into an occluder.
-
-    Args:
-        outline, foreign: (MASK_PX, MASK_PX) the parser's silhouette, and the :func:`foreign_mask` on the head crop.
-    """
-    own = masks * cv2.merge([1 - foreign] * 4)
-    own[..., 2] = np.maximum(masks[..., 2], foreign * outline)
-    return own
+    foreign = (0.5 + excess / (2 * SHARED_COST)).clip(0, 1)
+    with_ears = cv2.dilate(cores[1:].max(0).astype(np.float32), SQUARE)
+    return Neighbours(quad, foreign, cv2.resize(with_ears, (MASK_PX, MASK_PX)))
 
 
 def _reaches(pose: Pose, quad: np.ndarray) -> bool:
@@ -103,15 +109,14 @@ def _reaches(pose: Pose, quad: np.ndarray) -> bool:
     return bool(offset.max() < side_px(quad) / 2 + HAIR_RADIUS * pose.scale)
 
 
-def _seeds(heads: Sequence[_Rival], to_grid: np.ndarray) -> np.ndarray:
-    """Return masks (K, GRID, GRID) bool of what certainly belongs to each of K heads.
+def _seeds(heads: Sequence[_Rival], cores: np.ndarray, to_grid: np.ndarray) -> np.ndarray:
+    """Return masks (K, GRID, GRID) bool of what certainly belongs to each of K heads, given their cores.
 
     Where equal heads overlap, only the image can tell which is in front. But a head is more likely behind if it is
     smaller, or if its mesh is doubtful. The other one may then reach into it.
     """
-    cores = [_core(head, to_grid) for head in heads]
     distances = [(_distance_to(core) - _distance_to(~core)) / to_grid[0, 0] for core in cores]  # in px of the frame
-    seeds = np.stack(cores)
+    seeds = cores.copy()
     for (index, head), (other_index, other) in permutations(enumerate(heads), 2):
         doubt = 2 * SKULL_RADII[0] * (1 - other.confidence)  # without any confidence, the skull's whole width
         margin = (HAIR_THICKNESS - doubt) * other.pose.scale + other.pose.scale - head.pose.scale

@@ -62,10 +62,10 @@ def wide_quad(quad: np.ndarray, scale: float) -> np.ndarray:
     return corners(centre, np.array([HALF_SIDE * scale, 0]))
 
 
-def from_wide_crop(mask: np.ndarray, wide: np.ndarray, quad: np.ndarray, size: int = MASK_PX) -> np.ndarray:
-    """Resample a mask (MASK_PX, MASK_PX) of the wide crop at the corners ``wide`` to another crop (size, size)."""
-    matrix = source_to_crop(quad, size) @ np.vstack([crop_to_source(wide, MASK_PX), [0, 0, 1]])
-    return cv2.warpAffine(mask, matrix, (size, size), borderMode=cv2.BORDER_REPLICATE)
+def from_wide_crop(mask: np.ndarray, wide: np.ndarray, quad: np.ndarray) -> np.ndarray:
+    """Resample a mask (MASK_PX, MASK_PX) of the wide crop at the corners ``wide`` to the head crop at ``quad``."""
+    matrix = source_to_crop(quad, MASK_PX) @ np.vstack([crop_to_source(wide, MASK_PX), [0, 0, 1]])
+    return cv2.warpAffine(mask, matrix, (MASK_PX, MASK_PX), borderMode=cv2.BORDER_REPLICATE)
 
 
 def area(mask: np.ndarray, half_side: float = CROP_HALF_SIDE) -> float:

@@ -12,8 +12,7 @@ import cv2
 import numpy as np
 
 from tempcons.faces.head import MASK_PX, Head, Masks
-from tempcons.faces.masks.ownership import without_foreign
-from tempcons.faces.masks.wide_crop import from_wide_crop, wide_quad
+from tempcons.faces.masks.ownership import Neighbours
 from tempcons.faces.mesh_detection import MeshDetection, Parser, log_colours
 from tempcons.faces.mesh_tracking import Measurement, MeshSmoother, correct_yaw, head_quad, track_step
 from tempcons.faces.template import load_template
@@ -57,19 +56,16 @@ class HeadTracker:
         """The expected mesh (468, 3) in the next frame; valid after the first detection."""
         return self._smoother.latest
 
-    def add(self, detection: MeshDetection, foreign: np.ndarray | None = None) -> list[Head]:
-        """Add the next frame, and return the head of the frame ``lag`` frames earlier, if there is one.
-
-        Args:
-            foreign: the frame's :func:`~tempcons.faces.masks.ownership.foreign_mask`.
-        """
+    def add(self, detection: MeshDetection, neighbours: Neighbours | None = None) -> list[Head]:
+        """Add the next frame, and return the head of the frame ``lag`` frames earlier, if there is one."""
         quad = head_quad(detection.measurement.points)
         crop = detection.image.mask_crop(quad)
         masks, outline = self.parser(detection, quad, crop)
         measurement = correct_yaw(detection.measurement, outline)
-        if foreign is not None:
-            wide = wide_quad(quad, load_template().pose_of(detection.measurement.points).scale)
-            masks = without_foreign(masks, outline, from_wide_crop(foreign, wide, quad))
+        foreign = None
+        if neighbours is not None:
+            masks = neighbours.as_occluders(masks, outline, quad)
+            foreign = neighbours.foreign
         weights = masks[..., 0].ravel() + np.float32(1e-3)
         light = (weights @ crop.reshape(-1, 3).astype(np.float32) / weights.sum() + 1).astype(np.float64)
         sums = masks.copy(), np.ones((MASK_PX, MASK_PX), np.float32)

@@ -7,7 +7,7 @@ import numpy as np
 
 from tempcons.faces.detection import Detection
 from tempcons.faces.head import Head, TrackedHead
-from tempcons.faces.masks.ownership import foreign_mask
+from tempcons.faces.masks.ownership import find_neighbours
 from tempcons.faces.mesh_detection import MeshDetection, detect_mesh, find_mesh
 from tempcons.faces.mesh_tracking import LOST, Measurement
 from tempcons.faces.tracking.appearance import is_replaced
@@ -86,8 +86,8 @@ class Track:
         if self.output:
             self._pending.append(heads)
             self._missed_at_delivery = self.missed
-            foreign = foreign_mask(frame, self.last.measurement, others)
-            self._emit(self.output[0], self.output[1].add(self.last, foreign))
+            neighbours = find_neighbours(frame, self.last.measurement, others)
+            self._emit(self.output[0], self.output[1].add(self.last, neighbours))
 
     def flush(self) -> None:
         """Deliver the buffered heads, up to the last frame in which the face was seen, and end the output."""

@@ -164,8 +164,8 @@ def test_clip_names_are_not_mistaken_for_filters(tmp_path, monkeypatch):
 def test_the_command_stacks_filters_without_torch(tmp_path, demo):
     Image.fromarray(demo[0]).save(tmp_path / "me.png")
     arguments = ["beard", "lipstick:#a01030", "smooth", str(tmp_path / "me.png"), f"output.root={tmp_path}"]
-    code = f"import sys, tempcons.commands as c; c.run('apply', {arguments}); assert 'torch' not in sys.modules"
-    subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=True)
+    code = "import sys, tempcons.__main__ as m; m.main(); assert 'torch' not in sys.modules"
+    subprocess.run([sys.executable, "-c", code, "apply", *arguments], cwd=ROOT, check=True)
     [result] = (tmp_path / "applied").glob("me_beard+lipstick_a01030+smooth.*")
     x, y = demo[1].points[CHIN, :2].astype(int)
     assert np.array(Image.open(result))[y, x].sum() < 0.7 * demo[0][y, x].sum()
