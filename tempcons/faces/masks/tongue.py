@@ -24,7 +24,7 @@ PINK = np.array([0.5, -1, 0.5], np.float32)  # weights of the log colours: flesh
 # How much pinker than the skin a tongue is at least. Lower: a flushed chin counts. Higher: a pale tongue is missed.
 MIN_PINKNESS = 0.05
 # Below the lip, a tongue keeps this fraction of the lip's pinkness, and its log brightness steps by less than MAX_STEP.
-# In 18 clips, no frame without a tongue met both limits.
+# In 17 clips, no frame without a tongue met all of these limits.
 MIN_KEPT, MAX_STEP = 0.65, 0.18
 MIN_GAP = 0.1  # between the lips; a tongue doesn't fit through less
 # A tongue is looked for at these depths below the lip. Lower: a full lip counts. Higher: a short tongue is missed.
