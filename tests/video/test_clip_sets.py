@@ -115,7 +115,7 @@ def test_a_folder_gives_all_its_clips_and_names_the_rest(layout, caplog):
     files, clips, left_out = ([f"set/{name}" for name in names] for names in LAYOUTS[layout])
     write(*files)
     assert clips_in_set("set") == clips
-    assert [message.split(": ")[-1] for message in caplog.messages] == ([", ".join(left_out)] if left_out else [])
+    assert [message.split(": ")[-1] for message in caplog.messages] == (["; ".join(left_out)] if left_out else [])
 
 
 @pytest.mark.parametrize("strays", [[], ["take/preview.mp4"], frames("take/masks"), ["take/a.mp4", "take/old/b.mp4"]])

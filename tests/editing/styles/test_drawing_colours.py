@@ -1,5 +1,6 @@
 """The generator of a drawing renders only paper and graphite."""
 
+import copy
 from dataclasses import asdict, replace
 
 import numpy as np
@@ -62,10 +63,13 @@ def test_the_sketch_has_no_colour_whatever_is_tuned(size):
 def test_a_stored_drawing_has_no_colour(tmp_path):
     generator = tiny_generator()
     codes = tiny_codes(generator)
-    drawing = add_difference(generator, DRAWING, 1.0)
-    save_generator(tmp_path / "cached.safetensors", drawing, generator)
+    untuned = add_difference(generator, DRAWING, 1.0)
+    drawing = copy.deepcopy(untuned).requires_grad_(False)
+    for weight in drawing.layer_parameters(0):
+        weight.copy_((weight + 0.1).half())  # a result stores tuned weights in this precision
+    save_generator(tmp_path / "cached.safetensors", drawing, untuned)
     write_results(tmp_path, [StoredResult("sketch", codes, drawing, range(len(codes)))], generator, None, CPU)
-    cached = saved_generator(tmp_path / "cached.safetensors", generator)
+    cached = saved_generator(tmp_path / "cached.safetensors", untuned)
     for loaded in cached, read_result(tmp_path, generator, 0, CPU).generator:
         torch.testing.assert_close(loaded.synthesis(codes), drawing.synthesis(codes), atol=ROUNDING, rtol=0)
     assert generator.colour_map is None
