@@ -1,9 +1,10 @@
 """Typed progress events. Stages emit them; the log and the page subscribe to them."""
 
+import json
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 
 
 @dataclass(frozen=True)
@@ -11,6 +12,16 @@ class Event:
     """Base class of all events."""
 
     time_s: float = field(default_factory=time.time, kw_only=True)  # Unix time
+
+    def to_json(self) -> str:
+        """Serialise the event as one line, for another process."""
+        return json.dumps([type(self).__name__, asdict(self)])
+
+    @staticmethod
+    def from_json(line: str) -> "Event":
+        """Invert :meth:`to_json`."""
+        name, fields = json.loads(line)
+        return {kind.__name__: kind for kind in Event.__subclasses__()}[name](**fields)
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,6 @@
 """Write a result in worker processes. It is made in the temporary folder, and only the edited file is kept."""
 
 import asyncio
-import pickle
 import shlex
 import shutil
 from collections.abc import Sequence
@@ -13,6 +12,7 @@ from tempcons.base.runtime.events import WRITE_VIDEO
 from tempcons.errors import TempconsError
 from tempcons.studio.app.chosen_face import job_kind, part_arguments
 from tempcons.studio.app.finished import Finished, Results, main_file
+from tempcons.studio.app.handover import save_handover
 from tempcons.studio.app.jobs import NICENESS, POLL_S, WorkerProcess
 from tempcons.studio.app.own_styles import OwnStyle
 from tempcons.studio.app.time_left import (
@@ -25,7 +25,6 @@ from tempcons.studio.app.time_left import (
     load_durations,
     run_stages,
 )
-from tempcons.studio.app.worker import FILTER_FILE
 from tempcons.studio.app.workspace import Workspace
 from tempcons.studio.filters.file import SUFFIX, save_filter
 from tempcons.studio.filters.people import PersonFilter, with_place
@@ -187,7 +186,6 @@ class Export:
             await asyncio.sleep(POLL_S)
         if not any(folder.glob("full.*")):
             await self._wait(job)
-        job.progress()  # reads its warnings so far
         return main_file(folder)
 
     def _filter_settings(self) -> list[str]:
@@ -201,9 +199,7 @@ class Export:
         return [*face, *trim, *span_arguments(self.plan.span, offset_s), *options.render_arguments]
 
     async def _apply(self, folder: Path, source: Path, settings: Sequence[str]) -> Path:
-        folder.mkdir()
-        # A filter file would lack what a painting has for its own clip alone, such as clothes and background.
-        await asyncio.to_thread((folder / FILTER_FILE).write_bytes, pickle.dumps(self.plan.filters))
+        await asyncio.to_thread(save_handover, folder, self.plan.filters)
         task = ["apply", str(folder), str(source), *settings]
         await self._wait(self._start(task, "filter", self._filter_stages))
         return next(folder.glob("full.*"), source)  # no file is written if the export was stopped

@@ -1,8 +1,8 @@
 """Start and watch the worker processes that invert a clip or write a video."""
 
 import asyncio
+import json
 import os
-import pickle
 import signal
 import subprocess
 import sys
@@ -15,10 +15,10 @@ from threading import Timer
 
 import psutil
 
+from tempcons import errors
 from tempcons.base.runtime.events import Event
-from tempcons.errors import TempconsError
 from tempcons.studio.app.time_left import Estimate, Progress, Stage, load_durations, save_durations
-from tempcons.studio.app.worker import MESSAGES_SUFFIX
+from tempcons.studio.app.worker import ERROR_SUFFIX, EVENTS_SUFFIX, NOTES_SUFFIX
 
 STOPPED = 130, -signal.SIGINT, 0xC000013A  # the exit codes of an interrupted process; Windows uses the last
 POLL_S = 0.1
@@ -56,10 +56,9 @@ class WorkerProcess:
         self._estimate = Estimate(stages, frames, load_durations(durations))
         self._progress = Progress("Waiting", 0.0, self._estimate.left_s)
         self._bytes_read = 0
-        self._error = TempconsError("page", "Something went wrong", f"see {log} while the program runs")
-        self.notes: list[str] = []  # its warnings, as of the last :meth:`progress`
         self._killer: Timer | None = None
-        log.with_suffix(MESSAGES_SUFFIX).write_bytes(b"")
+        log.with_suffix(EVENTS_SUFFIX).write_bytes(b"")
+        log.with_suffix(ERROR_SUFFIX).unlink(missing_ok=True)
         worker = [sys.executable, "-m", "tempcons.studio.app.worker"]
         with log.open("w", encoding="utf-8") as file:
             # A process group of its own, so that it is stopped apart from the server. Not a session of its own: Linux
@@ -93,12 +92,21 @@ class WorkerProcess:
             self.process.send_signal(getattr(signal, "CTRL_BREAK_EVENT", signal.SIGINT))
 
     @property
-    def error(self) -> TempconsError | None:
+    def error(self) -> errors.TempconsError | None:
         """The error that ended the process, with its original type; None unless it failed."""
         if self.is_running or self.was_stopped or not self.process.returncode:
             return None
-        self.progress()
-        return self._error
+        try:
+            name, *fields = json.loads(self.log.with_suffix(ERROR_SUFFIX).read_text(encoding="utf-8"))
+        except FileNotFoundError:
+            return errors.TempconsError("page", "Something went wrong", f"see {self.log} while the program runs")
+        return getattr(errors, name, errors.TempconsError)(*fields)
+
+    @property
+    def notes(self) -> list[str]:
+        """The warnings of the process so far."""
+        path = self.log.with_suffix(NOTES_SUFFIX)
+        return path.read_text(encoding="utf-8", errors="replace").splitlines() if path.exists() else []
 
     async def wait(self) -> None:
         """Wait until the process has ended, and raise its error if it failed."""
@@ -128,20 +136,14 @@ class WorkerProcess:
         return self.is_running and self._killer is None
 
     def progress(self) -> Progress:
-        """Read the new messages, and estimate the progress. No time is left once the process has ended."""
+        """Read the new events, and estimate the progress. No time is left once the process has ended."""
         measured_s = dict(self._estimate.measured_s)
-        # The last message may be incomplete, and is then read again.
-        with self.log.with_suffix(MESSAGES_SUFFIX).open("rb") as file, suppress(EOFError, pickle.UnpicklingError):
+        with self.log.with_suffix(EVENTS_SUFFIX).open("rb") as file:
             file.seek(self._bytes_read)
-            while True:
-                match pickle.load(file):
-                    case Event() as event:
-                        self._estimate.observe(event)
-                    case TempconsError() as error:
-                        self._error = error
-                    case note:
-                        self.notes.append(note)
-                self._bytes_read = file.tell()
+            for line in file:
+                if line.endswith(b"\n"):  # otherwise the line is still being written
+                    self._bytes_read += len(line)
+                    self._estimate.observe(Event.from_json(line.decode()))
         if measured_s != self._estimate.measured_s:
             save_durations(self._durations, self._estimate.measured_s)
         if not self.is_running:

@@ -1,12 +1,10 @@
 """The process of a job: ``python -m tempcons.studio.app.worker TASK LOG LOCK NICENESS ARGUMENT...``.
 
-It reports its progress events, its warnings and the error that ended it through a file next to its log. The server and
-its workers exchange pickles, in a temporary folder that only their user can open.
+It reports to the server through files next to its log: its progress events, its warnings, and the error that ended it.
 """
 
 import logging
 import os
-import pickle
 import signal
 import sys
 from collections.abc import Callable
@@ -17,11 +15,12 @@ from filelock import FileLock
 
 from tempcons.api import compose
 from tempcons.base.runtime.events import subscribe
+from tempcons.base.runtime.new_files import write_json
 from tempcons.base.settings.cli import report_errors
 from tempcons.errors import TempconsError
 from tempcons.studio.app.notes import forward_warnings
 
-MESSAGES_SUFFIX, FILTER_FILE = ".messages", "filter.pickle"
+EVENTS_SUFFIX, NOTES_SUFFIX, ERROR_SUFFIX = ".events", ".notes", ".error"
 IDLE = 19  # the niceness of a job that may use only idle cores
 
 
@@ -42,12 +41,12 @@ def run(folder: str, *settings: str) -> None:
 
 def apply(folder: str, source: str, *settings: str) -> None:
     """Apply the filters that the server has put into a folder to a video or a photo, and write the result there."""
+    from tempcons.studio.app.handover import load_handover
     from tempcons.studio.filters.apply import apply_filters
     from tempcons.studio.filters.settings import parse_settings
     from tempcons.video.output import Targets
 
-    filters = pickle.loads(Path(folder, FILTER_FILE).read_bytes())
-    apply_filters(filters, Path(source), Targets(Path(folder)), parse_settings(settings))
+    apply_filters(load_handover(Path(folder)), Path(source), Targets(Path(folder)), parse_settings(settings))
 
 
 def compare(page: str, source: str, saved: str, start: str, first_edited: str) -> None:
@@ -71,16 +70,18 @@ def main(task: str, log: str, lock: str, niceness: str, *arguments: str) -> None
         with suppress(OSError):  # some sandboxes refuse it
             os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
     logging.basicConfig(level=logging.INFO, format="[%(asctime)s][%(name)s][%(levelname)s] - %(message)s")
-
-    def send(message: object) -> None:
-        with Path(log).with_suffix(MESSAGES_SUFFIX).open("ab") as file:
-            file.write(pickle.dumps(message))
-
-    with report_errors(), FileLock(lock), forward_warnings(send, all_threads=True), subscribe(send):
+    with (
+        report_errors(),
+        FileLock(lock),
+        Path(log).with_suffix(EVENTS_SUFFIX).open("a", encoding="utf-8", buffering=1) as events,
+        Path(log).with_suffix(NOTES_SUFFIX).open("w", encoding="utf-8", errors="replace", buffering=1) as notes,
+        forward_warnings(lambda note: notes.write(f"{note}\n"), all_threads=True),
+        subscribe(lambda event: events.write(f"{event.to_json()}\n")),
+    ):
         try:
             TASKS[task](*arguments)
         except TempconsError as error:
-            send(error)
+            write_json(Path(log).with_suffix(ERROR_SUFFIX), [type(error).__name__, error.stage, error.what, error.hint])
             raise
 
 

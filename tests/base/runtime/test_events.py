@@ -15,3 +15,8 @@ def test_a_cached_stage_reports_its_start_its_loop_its_end_and_its_reuse(tmp_pat
     emit(StageStarted("unheard"))
     expected = [StageStarted("count"), LoopProgress(1, 1), StageFinished("count"), StageReused("count")]
     assert [replace(event, time_s=0) for event in events] == [replace(event, time_s=0) for event in expected]
+
+
+def test_events_survive_json():
+    for event in (StageStarted("a"), LoopProgress(2, 3), StageFinished("a"), StageReused("a")):
+        assert Event.from_json(event.to_json()) == event

@@ -1,6 +1,5 @@
 """Worker processes: their progress, their errors, and the page's messages for these."""
 
-import pickle
 import signal
 import subprocess
 from pathlib import Path
@@ -28,15 +27,14 @@ def popen(monkeypatch) -> Mock:
     return mock
 
 
-def test_progress_follows_the_events_and_waits_for_incomplete_ones(tmp_path, popen):
+def test_progress_follows_the_events_and_waits_for_incomplete_lines(tmp_path, popen):
     job = start(tmp_path, "invert")
-    messages = b"".join(map(pickle.dumps, [StageStarted("clip", time_s=1), "A note.", StageFinished("clip", time_s=4)]))
-    (tmp_path / "job.messages").write_bytes(messages[:-5])
+    lines = f"{StageStarted('clip', time_s=1).to_json()}\n{StageFinished('clip', time_s=4).to_json()}\n"
+    (tmp_path / "job.events").write_text(lines[:-5], encoding="utf-8")
     assert job.progress().step == "Reading the file"
-    (tmp_path / "job.messages").write_bytes(messages)
+    (tmp_path / "job.events").write_text(lines, encoding="utf-8")
     assert job.progress().step == "Finding the face"
     assert load_durations(tmp_path / "seconds.json") == {"clip": 3}
-    assert job.notes == ["A note."]
 
 
 def test_a_job_is_stopped_as_windows_does_it(tmp_path, popen, monkeypatch):
