@@ -5,7 +5,7 @@ flow from a to b lies on a's grid, so ``warp(b, flow)`` looks like a.
 """
 
 from collections.abc import Sequence
-from functools import lru_cache
+from functools import lru_cache, reduce
 from typing import Literal
 
 import cv2
@@ -106,6 +106,11 @@ def masked_blur(image: np.ndarray, weight: np.ndarray, sigma: float, fade: float
     if image.ndim == 3:
         weight = cv2.merge([weight] * 3)
     return blur(image * weight, sigma) / (blur(weight, sigma) + fade)
+
+
+def channel_max(values: np.ndarray) -> np.ndarray:
+    """Take the maximum over the channels of (H, W, C). This is several times faster than ``max``."""
+    return reduce(np.maximum, np.moveaxis(values, 2, 0))
 
 
 def mean_within(image: np.ndarray, mask: np.ndarray) -> np.ndarray:

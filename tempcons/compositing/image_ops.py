@@ -1,6 +1,6 @@
 """Image filters for compositing. Crops are (N, N, 3) float32 with intensities from 0 to 255."""
 
-from functools import partial, reduce
+from functools import partial
 
 import cv2
 import numpy as np
@@ -96,8 +96,3 @@ def connected_to(mask: np.ndarray, seeds: np.ndarray) -> np.ndarray:
     """Return the connected components of a bool mask (H, W) that contain any of the seeds."""
     count, labels = cv2.connectedComponents(mask.view(np.uint8))
     return (np.bincount(labels[seeds & mask], minlength=count) > 0)[labels]
-
-
-def channel_max(values: np.ndarray) -> np.ndarray:
-    """Take the maximum over the channels of (H, W, C). This is several times faster than ``max``."""
-    return reduce(np.maximum, np.moveaxis(values, 2, 0))

@@ -7,8 +7,8 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import pixel_grid
-from tempcons.compositing.image_ops import bounding_box, channel_max, guided_filter, ramp
+from tempcons.base.arrays import channel_max, pixel_grid
+from tempcons.compositing.image_ops import bounding_box, guided_filter, ramp
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.captions import lift_letters
 from tempcons.faces.head import Head

@@ -10,7 +10,7 @@ and intensities from 0 to 255.
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import masked_blur
+from tempcons.base.arrays import channel_max, masked_blur
 from tempcons.faces import mesh
 
 NO_LINES = np.zeros((0, 4))
@@ -102,11 +102,12 @@ def lift_letters(image: np.ndarray, lines: np.ndarray) -> tuple[np.ndarray, np.n
         if not letters.any():
             continue
         # Between dark letters on a white plate, the strokes are that plate.
-        letters |= np.abs(pixels - np.median(pixels[letters > 0], axis=0)).max(2) < INK_TOLERANCE
+        ink = np.median(pixels[letters > 0], axis=0)
+        letters |= channel_max(np.abs(pixels - ink)) < INK_TOLERANCE
         reach = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (_odd(2 * OUTLINE * height + 2),) * 2)
         near = cv2.dilate(letters, reach).astype(np.float32)
         behind = masked_blur(pixels, 1 - near, height / 3)
-        difference = np.abs(pixels - behind).max(2)
+        difference = channel_max(cv2.absdiff(pixels, behind))
         alpha = np.maximum(letters, near * np.interp(difference, OPAQUE_RAMP, (0, 1)))
         clean[box] = cv2.convertScaleAbs(pixels + near[..., None] * (behind - pixels))
         opacity[box] = np.maximum(opacity[box], alpha)

@@ -5,9 +5,9 @@ from collections.abc import Callable, Sequence
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur
+from tempcons.base.arrays import blur, channel_max
 from tempcons.base.frames import Frames, evenly_spaced
-from tempcons.compositing.image_ops import GRID, channel_max, disc, load_crop, ramp
+from tempcons.compositing.image_ops import GRID, disc, load_crop, ramp
 from tempcons.compositing.matting import above_ears
 from tempcons.compositing.replacement.detail import removed_stubble_mask
 from tempcons.compositing.replacement.regions import (

@@ -14,9 +14,9 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, luma, warp
+from tempcons.base.arrays import blur, channel_max, luma, warp
 from tempcons.base.frames import Frames
-from tempcons.compositing.image_ops import GRID, channel_max, load_crop
+from tempcons.compositing.image_ops import GRID, load_crop
 from tempcons.networks.flow import DISFlow
 
 GAPS = (2, 1)  # frame distance of each pass; together they form a triangle filter over 3 frames on each side

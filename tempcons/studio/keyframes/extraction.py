@@ -8,8 +8,8 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur
-from tempcons.compositing.image_ops import channel_max, disc, gray, ramp
+from tempcons.base.arrays import blur, channel_max
+from tempcons.compositing.image_ops import disc, gray, ramp
 
 SAMPLES = 20_000  # pixels that the colour map is fitted on
 IRLS_ITERATIONS = 8  # iterations of the colour map's robust fit

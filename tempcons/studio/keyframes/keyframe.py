@@ -7,7 +7,8 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import channel_max, connected_to, grown
+from tempcons.base.arrays import channel_max
+from tempcons.compositing.image_ops import connected_to, grown
 from tempcons.compositing.layers.surface import project_chart
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh

@@ -3,8 +3,8 @@
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, pixel_grid, sample, shrunk, size_of
-from tempcons.compositing.image_ops import channel_max, ramp
+from tempcons.base.arrays import blur, channel_max, pixel_grid, sample, shrunk, size_of
+from tempcons.compositing.image_ops import ramp
 from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh

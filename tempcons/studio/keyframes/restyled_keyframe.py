@@ -6,8 +6,8 @@ The analogy is a model, fitted to the frame and the picture, that restyles whate
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur
-from tempcons.compositing.image_ops import channel_max, distance_to, fill_holes, gray, grown, ramp
+from tempcons.base.arrays import blur, channel_max
+from tempcons.compositing.image_ops import distance_to, fill_holes, gray, grown, ramp
 from tempcons.compositing.keyframe_flow import spread
 from tempcons.faces import mesh
 from tempcons.faces.head import Head

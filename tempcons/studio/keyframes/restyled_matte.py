@@ -6,8 +6,8 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur
-from tempcons.compositing.image_ops import channel_max, connected_to, distance_to, fill_holes, grown, ramp
+from tempcons.base.arrays import blur, channel_max
+from tempcons.compositing.image_ops import connected_to, distance_to, fill_holes, grown, ramp
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.person import segment_person

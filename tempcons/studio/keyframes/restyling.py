@@ -5,8 +5,8 @@ from functools import cached_property
 
 import numpy as np
 
-from tempcons.base.arrays import blur
-from tempcons.compositing.image_ops import channel_max, grown, is_monochrome
+from tempcons.base.arrays import blur, channel_max
+from tempcons.compositing.image_ops import grown, is_monochrome
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head

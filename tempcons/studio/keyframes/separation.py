@@ -13,8 +13,8 @@ from functools import cached_property
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur
-from tempcons.compositing.image_ops import channel_max, connected_to, distance_to, fill_holes, gray, grown, ramp
+from tempcons.base.arrays import blur, channel_max
+from tempcons.compositing.image_ops import connected_to, distance_to, fill_holes, gray, grown, ramp
 from tempcons.faces import mesh
 from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import fill_polygon, silhouette

@@ -13,8 +13,8 @@ from functools import cache
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, pixel_grid
-from tempcons.compositing.image_ops import channel_max, distance_to, fill_holes, gray, ramp
+from tempcons.base.arrays import blur, channel_max, pixel_grid
+from tempcons.compositing.image_ops import distance_to, fill_holes, gray, ramp
 from tempcons.compositing.viewport import Viewport, estimate_softness
 from tempcons.faces import mesh
 from tempcons.faces.masks.person import segment_person

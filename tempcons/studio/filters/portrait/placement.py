@@ -11,8 +11,8 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, pixel_grid, sample
-from tempcons.compositing.image_ops import channel_max, connected_to, gray, grown, ramp
+from tempcons.base.arrays import blur, channel_max, pixel_grid, sample
+from tempcons.compositing.image_ops import connected_to, gray, grown, ramp
 from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import Head

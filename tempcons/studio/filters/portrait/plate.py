@@ -8,8 +8,8 @@ from functools import cached_property
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, luma
-from tempcons.compositing.image_ops import channel_max, fill_holes, ramp
+from tempcons.base.arrays import blur, channel_max, luma
+from tempcons.compositing.image_ops import fill_holes, ramp
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.crop import sample_affine
 from tempcons.video.buffer import FrameBuffer, full_window

@@ -6,8 +6,8 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, sample
-from tempcons.compositing.image_ops import bounding_box, channel_max, ramp
+from tempcons.base.arrays import blur, channel_max, sample
+from tempcons.compositing.image_ops import bounding_box, ramp
 from tempcons.compositing.keyframe_flow import blend_films
 from tempcons.compositing.viewport import Viewport, camera_blur, estimate_grain
 from tempcons.faces import mesh

@@ -12,8 +12,8 @@ from itertools import product
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, sample
-from tempcons.compositing.image_ops import channel_max, gray, grown, ramp
+from tempcons.base.arrays import blur, channel_max, sample
+from tempcons.compositing.image_ops import gray, grown, ramp
 from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import Head
