@@ -91,7 +91,8 @@ def test_a_double_click_on_delete_only_asks(app, shown_result):
     app.page.keyboard.press("Escape")
     confirm.wait_for(state="detached")
     app.click("#show-results")
-    app.page.locator("#made button").first.click()
+    # The list shows earlier results until it has been renewed.
+    app.page.click(f"#made button:has(img[data-src*='{shown_result.name}'])")
     assert shown_result.exists()
     app.page.click("#delete")
     with app.page.expect_response(lambda response: response.request.method == "DELETE"):
