@@ -11,7 +11,9 @@
 # A new environment gets the build of PyTorch that suits this machine, and keeps it. TORCH=cpu or TORCH=cu126 chooses
 # another one, and TORCH= the default one (docs/gpus.md).
 
-PYTHON ?= python3
+# The one version of Python that works, as in pyproject.toml. A machine's python3 may well be another.
+VERSION := $(shell cat .python-version)
+PYTHON ?= python$(VERSION)
 VENV ?= .venv
 DEMO_ARGS ?= edit=nada_sketch clip.start=10 clip.num_frames=24
 PYTEST_ARGS ?=
@@ -51,11 +53,7 @@ LOG := $(VENV)/setup.log
 QUIETLY := > $(LOG) 2>&1 || { cat $(LOG) >&2; \
 	echo "error: setup: the installation failed; mend what the output above names, and repeat the command" >&2; exit 1; }
 
-# The oldest and the newest Python that work, as in pyproject.toml.
-OLDEST := 3.11
-NEWEST := 3.14
-CHECK_VERSION := import sys; low, high = (tuple(map(int, v.split("."))) for v in ("$(OLDEST)", "$(NEWEST)")); \
-	sys.exit(not low <= sys.version_info[:2] <= high)
+CHECK_VERSION := import sys; sys.exit("%d.%d" % sys.version_info[:2] != "$(VERSION)")
 # Empty unless the environment is missing, broken (its Python is gone, or it has no pip) or of another version.
 REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
 
@@ -68,13 +66,13 @@ setup: $(INSTALLED)
 venv-rebuild:
 	@$(PYTHON) -c '$(CHECK_VERSION)' 2>/dev/null || { \
 		echo "error: setup: $(PYTHON) is $$($(PYTHON) --version 2>/dev/null || echo missing);" \
-			"install Python $(OLDEST) to $(NEWEST), then: make PYTHON=python$(OLDEST)" >&2; exit 1; }
+			"install Python $(VERSION), or name it: make PYTHON=PATH" >&2; exit 1; }
 	@$(PYTHON) -c 'import ensurepip, venv' 2>/dev/null || { \
 		echo "error: setup: $(PYTHON) can't create virtual environments;" \
 			"install its venv module (Debian, Ubuntu: apt install python3-venv)" >&2; exit 1; }
 	@test -f $(VENV)/pyvenv.cfg || test -z "$$(ls -A $(VENV) 2>/dev/null)" || { \
 		echo "error: setup: $(VENV) is not a virtual environment; remove it, or: make VENV=FOLDER" >&2; exit 1; }
-	@test ! -f $(VENV)/pyvenv.cfg || echo "setup: $(VENV) is broken or not of Python $(OLDEST) to $(NEWEST); replacing it"
+	@test ! -f $(VENV)/pyvenv.cfg || echo "setup: $(VENV) is broken or not of Python $(VERSION); replacing it"
 	@echo "setup: creating the virtual environment $(VENV)"
 	@$(PYTHON) -m venv --clear $(VENV)
 

@@ -1,11 +1,9 @@
 """The Python API, with one function per command: ``tempcons.edit("talk.mp4", "heavy make-up")``."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, cast, overload
 
 from tempcons.base.runtime.new_files import new_folder
 from tempcons.base.runtime.process_state import preserve_environment, preserve_training_state
@@ -15,8 +13,6 @@ from tempcons.errors import ConfigError
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
     from tempcons.run.config import Config
-
-Video = TypeVar("Video")
 
 
 @dataclass(frozen=True)
@@ -119,7 +115,7 @@ def steady(*arguments: str | Path, folder: str | Path | None = None) -> Result: 
 
 
 @overload
-def steady(video: Video, /, *arguments: Any) -> Video: ...
+def steady[Video](video: Video, /, *arguments: Any) -> Video: ...
 
 
 @preserve_environment()

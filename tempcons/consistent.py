@@ -1,7 +1,5 @@
 """The method as a function, for any generator and its codes; and saving and loading its result."""
 
-from __future__ import annotations
-
 import glob
 import json
 import shutil
@@ -67,7 +65,7 @@ class Consistent:
 
         if self.flows is None:
             return self.frames
-        return torch.cat(list(map(warp_images, self.frames.split(1), self.flows.split(1)))).clamp(-1, 1)
+        return torch.cat(list(map(warp_images, self.frames.split(1), self.flows.split(1), strict=True))).clamp(-1, 1)
 
     def save(self, folder: str | Path) -> Path:
         """Write the folder of a run: videos, report, metrics, and the file that :func:`load` reads. Returns it.

@@ -1,7 +1,5 @@
 """Errors that users can fix, and argument checks."""
 
-from __future__ import annotations
-
 import difflib
 import math
 from collections.abc import Iterable, Sequence

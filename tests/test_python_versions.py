@@ -1,11 +1,10 @@
-"""Pythons that are newer, too old or broken: Hydra's parser on 3.14, and what ``make`` does before it installs."""
+"""Pythons that are newer, too old or broken: Hydra's parser, and what ``make`` does before it installs."""
 
 import argparse
 import shlex
 import shutil
 import subprocess
 import sys
-import tomllib
 from pathlib import Path
 
 import pytest
@@ -15,20 +14,10 @@ from tempcons.base.settings.hydra_internals import lazy_help_allowed
 
 ROOT = Path(__file__).parent.parent
 needs_make = pytest.mark.skipif(not shutil.which("make"), reason="make isn't installed")
-TOO_OLD = "sys.version_info = (3, 9, 2)"
+TOO_OLD = "sys.version_info = (3, 13, 2)"
 
 
-def test_the_command_starts_where_argparse_validates_help_texts(monkeypatch, capsys):
-    """Python 3.14 does, in every ``add_argument``; on earlier versions the test adds the same check."""
-    container, add_argument = argparse._ActionsContainer, argparse._ActionsContainer.add_argument
-
-    def check_help(parser, action):
-        if not isinstance(action.help, str | None):
-            raise ValueError("badly formed help string")
-
-    if sys.version_info < (3, 14):
-        monkeypatch.setattr(container, "_check_help", check_help, raising=False)
-        monkeypatch.setattr(container, "add_argument", lambda p, *a, **k: p._check_help(add_argument(p, *a, **k)))
+def test_the_command_starts_although_argparse_validates_help_texts(monkeypatch, capsys):
     monkeypatch.setattr(sys, "argv", ["tempcons", "--hydra-help"])
     with pytest.raises(SystemExit) as stop:
         main()
@@ -52,7 +41,7 @@ def test_the_check_stays_off_until_the_last_of_two_threads_has_left():
 def fake_python(path: Path, prelude: str = "") -> Path:
     """A Python that runs ``-c`` code after a prelude, and only prints its ``-m`` commands."""
     code = shlex.quote(f"import sys; sys.modules.update(pip=sys, ensurepip=sys); {prelude}\nexec(sys.argv[1])")
-    cases = f'-c) exec "{sys.executable}" -S -c {code} "$2";; -m) echo "ran $*";; *) echo Python 3.9.2;;'
+    cases = f'-c) exec "{sys.executable}" -S -c {code} "$2";; -m) echo "ran $*";; *) echo Python 3.13.2;;'
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(f"#!/bin/sh\ncase $1 in {cases} esac\n", encoding="utf-8")
     path.chmod(0o755)
@@ -68,19 +57,18 @@ def make_setup(python: Path, venv: Path) -> subprocess.CompletedProcess:
 @pytest.mark.parametrize(
     ("prelude", "message"),
     [
-        (TOO_OLD, "is Python 3.9.2; install Python {oldest} to {newest}"),
-        ("sys.version_info = (3, 15, 0)", "install Python {oldest} to {newest}"),
-        (None, "is missing; install Python {oldest} to {newest}"),
+        (TOO_OLD, "is Python 3.13.2; install Python {version}"),
+        ("sys.version_info = (3, 15, 0)", "install Python {version}"),
+        (None, "is missing; install Python {version}"),
         ("sys.modules['ensurepip'] = None", "apt install python3-venv"),
     ],
 )
 def test_make_says_what_to_install(tmp_path, prelude, message):
     python = tmp_path / "python" if prelude is None else fake_python(tmp_path / "python", prelude)
-    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    version = (ROOT / ".python-version").read_text(encoding="utf-8").strip()
     process = make_setup(python, tmp_path / "venv")
-    oldest, excluded = project["requires-python"].removeprefix(">=").split(",<3.")
     assert process.returncode
-    assert message.format(oldest=oldest, newest=f"3.{int(excluded) - 1}") in process.stderr
+    assert message.format(version=version) in process.stderr
     assert "ran" not in process.stdout.split()
 
 

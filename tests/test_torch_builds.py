@@ -152,4 +152,5 @@ def test_the_constraints_suit_every_build():
     pins = {pin.name: pin.specifier for pin in (Requirement(line) for line in lines if not line.startswith("#"))}
     assert [name for name in pins if name.startswith(("cuda", "nvidia"))] == []
     assert not [pin for name in ("torch", "torchvision") for pin in pins[name] if "+" in pin.version]
-    assert all(Version(pin.version) < Version("2.15") for pin in pins["torch"]), "later releases have no cu126 build"
+    assert Version("2.14.1+cu126") in pins["torch"], "later releases have no cu126 build"
+    assert "triton" not in pins

@@ -25,7 +25,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       # Each job has its own cache, because the demo downloads fewer networks than the tests.
       - uses: actions/cache@v5
         with:

@@ -54,7 +54,7 @@ def fake_camera(path: Path) -> list[str]:
     return [*flags, f"--use-file-for-fake-video-capture={path}"]
 
 
-def choose(page: "Page", names: Sequence[str]) -> float:
+def choose(page: Page, names: Sequence[str]) -> float:
     """Turn tiles on, wait for three different pictures with them, and return the page's time of the third in ms."""
     page.evaluate("window.drawn = []")
     for name in names:
@@ -64,7 +64,7 @@ def choose(page: "Page", names: Sequence[str]) -> float:
     return page.evaluate(f"{edited}[2].ms")
 
 
-def measure(page: "Page", title: str) -> None:
+def measure(page: Page, title: str) -> None:
     """Print the frame rate of the next seconds, and Play's speed or the delay from camera frame to canvas."""
     page.evaluate("window.drawn = []")
     page.wait_for_timeout(MEASURED_MS)
@@ -78,7 +78,7 @@ def measure(page: "Page", title: str) -> None:
     print(f"{title}: {(len(drawn) - 1) / seconds:.1f} frames a second, {detail}")
 
 
-def time_page(page: "Page", video: Path) -> None:
+def time_page(page: Page, video: Path) -> None:
     page.evaluate(RECORD)
     for names in (LIGHT, HEAVY):  # the latter last, as a beard starts the inversion in the background
         page.click("#home")
@@ -90,7 +90,7 @@ def time_page(page: "Page", video: Path) -> None:
         measure(page, f"Play with {', '.join(names)}")
 
 
-def time_camera(page: "Page") -> None:
+def time_camera(page: Page) -> None:
     page.click("#camera")
     for names in (LIGHT, HEAVY):
         choose(page, names)
@@ -100,7 +100,7 @@ def time_camera(page: "Page") -> None:
 
 
 @contextmanager
-def open_page(folder: Path, width: int, height: int) -> Iterator["Page"]:
+def open_page(folder: Path, width: int, height: int) -> Iterator[Page]:
     """Start a server that writes into ``folder``, and yield its page in a window of this size in px."""
     from playwright.sync_api import sync_playwright
 

@@ -144,7 +144,7 @@ def run_case(folder: Path, case: str, out: Path) -> tuple[dict[str, object], np.
     else:
         heads = [head for [head] in islice(Footage.open(source, ApplySettings()).heads(), MAX_FRAMES)]
         scores = score_frames(*videos)
-        in_place = list(map(registered, reference, videos[0], heads))
+        in_place = list(map(registered, reference, videos[0], heads, strict=False))
         scores["ceiling"] = score_frames(videos[0], in_place, reference)["reached"]
         scores["registered"] = score_frames(*videos[:2], in_place)["reached"]
         means = scores.mean().to_dict() | score_lips(heads, *videos)

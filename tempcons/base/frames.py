@@ -1,7 +1,5 @@
 """Frames on disk, stored as memory-mapped arrays or, if large, as lossless video; read as images in [-1, 1]."""
 
-from __future__ import annotations
-
 import gc
 import hashlib
 import math

@@ -12,7 +12,7 @@ from tempcons.compositing.clip_layers import ClipLayer
 from tempcons.compositing.renderer import Renderer
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.head import Head, TrackedHead
-from tempcons.video.buffer import Frame, FrameBuffer, RgbBuffer
+from tempcons.video.buffer import FrameBuffer, RgbBuffer
 from tempcons.video.clip_frames import Clip
 from tempcons.video.span import Span
 
@@ -26,7 +26,7 @@ class Composite:
     layers: Sequence[ClipLayer]
     span: Span
 
-    def render(self, frames: Iterable[Frame], clip: Clip) -> Iterator[Frame]:
+    def render[Frame: FrameBuffer](self, frames: Iterable[Frame], clip: Clip) -> Iterator[Frame]:
         """Edit the frames of ``clip``, which is the source or a part of it."""
         renderer = Renderer(self.layers, self.track_start)
         geometry = self.geometry

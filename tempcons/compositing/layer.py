@@ -1,7 +1,5 @@
 """The interface of all layers: fit to a head, render into a frame, store and load. It needs no generator."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from enum import IntEnum

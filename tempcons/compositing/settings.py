@@ -68,7 +68,7 @@ class StitchConfig:
             finding = "stitch.detail and stitch.tuning are both set"
             raise ConfigError("config", finding, "set stitch.detail=false, or leave stitch.tuning unset")
 
-    def layer_kind(self, asked: "LayerKind") -> "LayerKind":
+    def layer_kind(self, asked: LayerKind) -> LayerKind:
         """Return the kind of layer that an edit gets. A ``region`` asks for the generator's pixels in it."""
         return "replacement" if asked == "surface" and self.region != "face" else asked
 
@@ -85,7 +85,7 @@ class ReadyLayer(Protocol):
     def commercial_use(self) -> bool:
         """Whether it works without the head parser, whose licence is restricted."""
 
-    def for_person(self, geometry: "Geometry") -> "SceneLayers":
+    def for_person(self, geometry: Geometry) -> SceneLayers:
         """Build the layer."""
 
 

@@ -1,7 +1,5 @@
 """The part of a frame that a mesh layer is painted in, and a model of the camera's blur."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 import cv2

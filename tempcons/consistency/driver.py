@@ -74,7 +74,7 @@ class Phases:
     trainings: dict[str, Training] = field(default_factory=dict, init=False)  # of the phases that have run
 
     @classmethod
-    def of(cls, video: EditedVideo, recipe: Recipe, context: Context, measured: Positions | None = None) -> "Phases":
+    def of(cls, video: EditedVideo, recipe: Recipe, context: Context, measured: Positions | None = None) -> Phases:
         """Take the networks, the cache, the trainer and the loggers from a run's context."""
         shared = {name: value for name, value in vars(context).items() if name != "family"}
         return cls(video=video, recipe=recipe, networks=context.family, measured=measured, **shared)

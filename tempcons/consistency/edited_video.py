@@ -1,7 +1,5 @@
 """What the phases take and return: latent codes, their generator, and the frames rendered from them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, fields, replace
 from pathlib import Path

@@ -74,7 +74,7 @@ class StoredResult:
     flows: Tensor | None = None  # (T, 2, G, G) of the motion step, for the generator's own images
 
     @classmethod
-    def of(cls, name: str, result: Rendering, frame_ids: np.ndarray, metrics: Mapping[str, float]) -> "StoredResult":
+    def of(cls, name: str, result: Rendering, frame_ids: np.ndarray, metrics: Mapping[str, float]) -> StoredResult:
         """Take the user's own module and images from a result of the phases. The flows are rounded as in a file."""
         flows = None if result.flows is None else result.generator.own_flows(result.flows).half().float()
         return cls(name, result.codes, unwrapped(result.generator), frame_ids.tolist(), metrics, flows)

@@ -49,12 +49,12 @@ class LossConfig:
     phases: list[str] | None = None  # None takes the phases that the loss's class names
 
     @classmethod
-    def of(cls, loss: type, weight: float, **arguments: float) -> "LossConfig":
+    def of(cls, loss: type, weight: float, **arguments: float) -> LossConfig:
         """Name a class, with its arguments."""
         return cls(Component({TARGET: f"{loss.__module__}.{loss.__name__}", **arguments}), weight)
 
     @classmethod
-    def from_setting(cls, values: Any, where: str) -> "LossConfig":
+    def from_setting(cls, values: Any, where: str) -> LossConfig:
         """Split a setting into ``weight``, ``phases`` and the loss's own settings."""
         component = Component.from_setting(values, where)
         own = {name: value for name, value in values.items() if name not in ("weight", "phases")}
@@ -176,7 +176,7 @@ class Recipe:
             return self.lambda_r
         return min(self.lambda_r, self.max_r_weight)
 
-    def differences_from(self, other: "Recipe") -> dict[str, Any]:
+    def differences_from(self, other: Recipe) -> dict[str, Any]:
         """Return the plain values of those settings that another recipe doesn't share."""
         others = asdict(other)
         return {name: value for name, value in asdict(self).items() if value != others[name]}

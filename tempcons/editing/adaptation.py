@@ -1,7 +1,6 @@
 """Out-of-domain edits of a generator's weights: adding a style's differences, and blending with another generator."""
 
 import copy
-from typing import TypeVar
 
 from tempcons.editing.editor import Edit
 from tempcons.editing.styles.file import StyleFile, decode_style, drawing_colours
@@ -9,8 +8,6 @@ from tempcons.errors import WeightsError
 from tempcons.networks.generator import FaceGenerator, require_stylegan
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.weights.assets import Asset
-
-Generator = TypeVar("Generator", bound=ImageGenerator)
 
 
 def style_edit(style: StyleFile, strength: float) -> Edit:
@@ -20,7 +17,9 @@ def style_edit(style: StyleFile, strength: float) -> Edit:
     )
 
 
-def add_difference(generator: Generator, asset: Asset | StyleFile, strength: float) -> Generator:
+def add_difference[Generator: ImageGenerator](
+    generator: Generator, asset: Asset | StyleFile, strength: float
+) -> Generator:
     """Return a copy of the clip's generator, plus the weight differences between an adapted generator and the base.
 
     This keeps what the clip's generator has learned about the person. Source: Wu et al., "StyleAlign", ICLR 2022.

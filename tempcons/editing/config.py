@@ -1,7 +1,5 @@
 """Edit settings: an edit's editor for the run's family, how it is composited, and stacks of edits."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple

@@ -1,7 +1,5 @@
 """The interface of an editor. This module can be imported without PyTorch."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

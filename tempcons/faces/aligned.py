@@ -1,7 +1,5 @@
 """The aligned crops of one face, which the inversion and the metrics work on."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from itertools import pairwise
 

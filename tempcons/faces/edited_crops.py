@@ -1,7 +1,5 @@
 """The direct edit of a clip's face crops."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import Any

@@ -1,7 +1,5 @@
 """The geometry stage: for each aligned frame the face's mesh, head pose, confidence and masks."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator
 from dataclasses import dataclass, fields, replace

@@ -33,8 +33,10 @@ def refine_lids(image: np.ndarray, points: np.ndarray) -> np.ndarray:
     points = points.copy()
     scale = template.pose_of(points).scale
     for contour, side in ((CONTOUR, 1), (template.mirror[CONTOUR], -1)):  # the network sees the right eye mirrored
-        outer, inner = points[contour[[0, INNER_CORNER]], :2]
-        frontal_width = scale * np.linalg.norm(np.subtract(*template.shape[contour[[0, INNER_CORNER]]]))
+        corners = contour[[0, INNER_CORNER]]
+        outer, inner = points[corners, :2]
+        frontal_outer, frontal_inner = template.shape[corners]
+        frontal_width = scale * np.linalg.norm(frontal_outer - frontal_inner)
         weight = np.interp(np.linalg.norm(inner - outer) / frontal_width, WIDTH_RAMP, (0, 1))
         if not weight:
             continue

@@ -1,7 +1,5 @@
 """The mesh of a head in one frame, before it is smoothed over time. The tracker and the parsers both work on it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import cached_property

@@ -26,7 +26,7 @@ def steady_quads(quads: np.ndarray, meshes: np.ndarray, time_scale: float) -> np
     centre = _complex(quads.mean(1))
     axis = _complex(quads[:, 3] - quads[:, 0]) / 2
     points = (_complex(meshes[:, load_template().rigid > 0]) - centre[:, None]) / axis[:, None]
-    motions = np.array(list(map(fit_similarity, points, np.diff(points, axis=0)))).reshape(-1, 2)
+    motions = np.array(list(map(fit_similarity, points[:-1], np.diff(points, axis=0), strict=True))).reshape(-1, 2)
     path = solve_head_path(motions, time_scale)
     # Each point z of the new square lies where z + a + b z lay in the old one, for (a, b) of the path.
     centre = centre + path[:, 0] * axis

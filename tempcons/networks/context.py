@@ -1,7 +1,5 @@
 """The networks, cache and settings that all stages of a run use."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING

@@ -29,7 +29,6 @@ from tempcons.networks.weights.fitted_generator import adapt_to_format_1
 from tempcons.networks.weights.load import (
     WITH_GENERATOR,
     LoadedGenerator,
-    Network,
     explain_read_errors,
     generator_in,
     load_encoder,
@@ -273,14 +272,14 @@ def file_hashes(records: Records) -> list[str]:
     return [record["sha256"] for record in records]
 
 
-def load_own_encoder() -> tuple["FaceEncoder", Records]:
+def load_own_encoder() -> tuple[FaceEncoder, Records]:
     """Load the bundled encoder, and return it with its manifest record."""
     from tempcons.networks.face_encoder import FaceEncoder
 
     return _load_bundled(ENCODER, FaceEncoder)
 
 
-def _load_bundled(name: str, build: Callable[..., Network]) -> tuple[Network, Records]:
+def _load_bundled[Network: nn.Module](name: str, build: Callable[..., Network]) -> tuple[Network, Records]:
     """Build a bundled network with the settings and weights in its file, and return it with its manifest record."""
     file = load_asset(name, kind=name)
     network = build(**file.config)

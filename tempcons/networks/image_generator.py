@@ -2,14 +2,13 @@
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Sequence
-from typing import Literal, Self, TypeVar
+from typing import Literal, Self
 
 import torch
 from torch import Tensor, nn
 
 from tempcons.base.runtime.threads import in_threads
 
-Result = TypeVar("Result")
 Noise = Literal["const", "none"] | Sequence[Tensor]
 Sampler = Callable[[int, torch.Generator], Tensor]  # a count n and a random generator to codes (n, L, D)
 
@@ -49,7 +48,7 @@ class ImageGenerator(nn.Module, ABC):
         """Render images (B, 3, S, S) from codes, so that it can be called like a user's generator."""
         return self.synthesis(codes)
 
-    def map_batches(
+    def map_batches[Result](
         self, render: Callable[[Tensor], Result], codes: Tensor, device: torch.device, batch_size: int = 1
     ) -> Iterator[Result]:
         """Apply a function that calls this generator to batches of codes (T, ...), in threads if that is safe."""
@@ -109,11 +108,11 @@ class ImageGenerator(nn.Module, ABC):
         """The weight (1, 1, N, N) of each frame's own detail (:mod:`.clip_detail`); None if the frames have none."""
         return None
 
-    def with_detail_weight(self, weight: Tensor) -> "ImageGenerator":
+    def with_detail_weight(self, weight: Tensor) -> ImageGenerator:
         """Return this generator with the frames' detail faded out where ``weight`` (1, 1, N, N) is 0."""
         return self
 
-    def following(self, codes: Tensor) -> "ImageGenerator":
+    def following(self, codes: Tensor) -> ImageGenerator:
         """Return this generator for the phases on some codes (T, ...). Their frames' detail follows any change."""
         return self
 

@@ -47,7 +47,7 @@ def _parse_nested(text: str) -> dict[str, Any] | None:
         return None
     try:
         value = ast.literal_eval(text)
-    except (SyntaxError, ValueError, TypeError):
+    except SyntaxError, ValueError, TypeError:
         return None
     return value if isinstance(value, dict) else None
 

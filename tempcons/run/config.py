@@ -90,7 +90,7 @@ class Config(MethodSettings):
     output: OutputConfig
     sweep: SweepConfig
     dry_run: bool
-    others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
+    others: tuple[Config, ...] = ()  # settings for the other people, if ``people`` gives each their own edit
     may_run_own_code: bool = False  # the settings name a class that isn't bundled, or come from a user's folder
     origin: Origin = dataclasses.field(default=Origin(), compare=False)  # the files and overrides of the settings
 

@@ -64,7 +64,7 @@ class Person:
         """The probe that measures the effect of an edit on this face."""
         return EditProbe(self.geometry, self.family)
 
-    def select(self, indices: np.ndarray | range) -> "Person":
+    def select(self, indices: np.ndarray | range) -> Person:
         """Return this person with a subset of the aligned frames."""
         kept = np.flatnonzero(np.isin(self.inverted_indices, indices))
         inverted = self.inverted.select(kept)

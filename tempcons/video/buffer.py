@@ -1,6 +1,6 @@
 """Frames that are read and changed window by window, so that the rest stays in the video's own pixel format."""
 
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 import av
 import cv2
@@ -31,9 +31,6 @@ class FrameBuffer(Protocol):
 
     def write(self, window: Window, before: np.ndarray, after: np.ndarray) -> None:
         """Change a window from what :meth:`read` gave to ``after``; pixels that are the same keep their values."""
-
-
-Frame = TypeVar("Frame", bound=FrameBuffer)
 
 
 def full_window(frame: FrameBuffer) -> Window:

@@ -4,8 +4,6 @@ Frame ids number the frames of the source video from 0, whatever range or stride
 into the selected frames.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from pathlib import Path
 

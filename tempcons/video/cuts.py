@@ -10,7 +10,7 @@ import numpy as np
 
 from tempcons.base.runtime.streams import with_lookahead
 from tempcons.video.bars import picture_area
-from tempcons.video.buffer import Frame, FrameBuffer, RgbBuffer, full_window
+from tempcons.video.buffer import FrameBuffer, RgbBuffer, full_window
 
 THUMBNAIL = (64, 36)  # width, height
 MOTION_KERNEL = np.ones((7, 7), np.uint8)  # how far a thumbnail's pixel may move between frames
@@ -27,7 +27,7 @@ def find_cuts(frames: Iterable[np.ndarray]) -> list[int]:
     return [index for index, (_, starts_scene) in enumerate(mark_cuts(map(RgbBuffer, frames))) if starts_scene]
 
 
-def mark_cuts(frames: Iterable[Frame], lookahead: int = NEIGHBOURS) -> Iterator[tuple[Frame, bool]]:
+def mark_cuts[Frame: FrameBuffer](frames: Iterable[Frame], lookahead: int = NEIGHBOURS) -> Iterator[tuple[Frame, bool]]:
     """Yield each frame and whether a cut precedes it. It reads ahead only after a large change.
 
     At a cut, a large fraction of the picture changes at once, and far more than in the neighbouring frames. So neither

@@ -207,7 +207,7 @@ def deinterlace(frames: Iterable[av.VideoFrame], stream: VideoStream) -> Iterato
         while times:
             try:
                 progressive = graph.vpull()
-            except (av.BlockingIOError, av.EOFError):
+            except av.BlockingIOError, av.EOFError:
                 break
             progressive.pts = times.popleft()
             yield progressive
@@ -256,7 +256,7 @@ def decode_frames(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[av.Vid
         raise UnreadableFileError("clip", f"{video.path} is damaged: frame {needed[-1]} can't be decoded", remedy)
 
 
-def _decode_from(video: VideoInfo, frame_id: int) -> Generator[av.VideoFrame, None, None]:
+def _decode_from(video: VideoInfo, frame_id: int) -> Generator[av.VideoFrame]:
     """Yield deinterlaced frames, starting at or before ``frame_id``; from that id on they match a full decode.
 
     A seek is only a hint. MPEG streams have no index and land between keyframes, other containers seek by decoding

@@ -67,7 +67,7 @@ def _is_playable(source: Path, index: int, transfer: Transfer, file_format: str)
         file.seek(0)
         with av.open(file, "r") as output:
             return next(output.decode(audio=0), None) is not None
-    except (av.FFmpegError, ValueError):
+    except av.FFmpegError, ValueError:
         return False
 
 

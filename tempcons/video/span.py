@@ -1,7 +1,5 @@
 """The time range of a clip in which an edit is visible, and times as users write them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any

@@ -25,7 +25,9 @@ def estimate_motion(gray: Callable[[int], np.ndarray]) -> Motion:
 def test_a_single_flicker_is_spread_and_the_order_stays(texture) -> None:
     flicker = 0.01  # intensity; a strong flicker would count as different content
     values = [np.full((SIDE, SIDE, 1), flicker * (index == 8), np.float32) for index in range(17)]
-    frames = list(smooth_along_motion(map(CropValues, values, range(17)), estimate_motion(lambda index: texture)))
+    frames = list(
+        smooth_along_motion(map(CropValues, values, range(17), strict=True), estimate_motion(lambda index: texture))
+    )
     assert [frame.position for frame in frames] == list(range(17))
     means = np.array([frame.values.mean() for frame in frames]) / flicker
     np.testing.assert_allclose(means[4:13], np.array([0, 1, 2, 3, 4, 3, 2, 1, 0]) / 16, atol=1e-6)
@@ -40,7 +42,9 @@ def test_content_that_moves_with_the_face_stays_sharp(texture) -> None:
     clean = [np.roll(square, STEP * index, axis=1) for index in range(TOTAL)]
     noisy = [image + 10 * random.standard_normal(image.shape).astype(np.float32) for image in clean]
     sources = [np.roll(texture, STEP * index, axis=1) for index in range(TOTAL)]
-    smoothed = list(smooth_along_motion(map(CropValues, noisy, range(TOTAL)), estimate_motion(sources.__getitem__)))
+    smoothed = list(
+        smooth_along_motion(map(CropValues, noisy, range(TOTAL), strict=True), estimate_motion(sources.__getitem__))
+    )
     inner = slice(4, -4)
     errors = [np.abs(frame.values - image)[inner, inner].mean() for frame, image in zip(smoothed, clean, strict=True)]
     before = [np.abs(image - true)[inner, inner].mean() for image, true in zip(noisy, clean, strict=True)]
@@ -50,7 +54,9 @@ def test_content_that_moves_with_the_face_stays_sharp(texture) -> None:
 def test_a_sudden_change_is_not_blurred(texture) -> None:
     """A mouth that opens while the source is still."""
     values = [np.full((SIDE, SIDE, 1), 100 * (index >= 8), np.float32) for index in range(16)]
-    smoothed = list(smooth_along_motion(map(CropValues, values, range(16)), estimate_motion(lambda index: texture)))
+    smoothed = list(
+        smooth_along_motion(map(CropValues, values, range(16), strict=True), estimate_motion(lambda index: texture))
+    )
     for frame, value in zip(smoothed, values, strict=True):
         np.testing.assert_allclose(frame.values, value, atol=1e-3)
 

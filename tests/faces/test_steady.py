@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import numpy as np
 from hypothesis import given, settings, strategies as st
 from tiny_family import quad_from_landmarks

@@ -1,7 +1,5 @@
 """Headless Chromium by way of Playwright, and a record of what went wrong in a page."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Sequence
 from importlib.util import find_spec

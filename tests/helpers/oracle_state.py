@@ -8,7 +8,7 @@ import zlib
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import numpy as np
 import pytest
@@ -16,7 +16,6 @@ import torch
 from safetensors.torch import load_file
 from torch import Tensor, nn
 
-Network = TypeVar("Network", bound=nn.Module)
 BUNDLED = Path(__file__).parents[1] / "oracles"
 FURTHER = Path(os.environ.get("TEMPCONS_ORACLES", BUNDLED / "../../../shared/oracles")).resolve()
 SAMPLE_STRIDE = 11  # It divides no side of an output, so the samples fall on all rows and columns.
@@ -63,7 +62,7 @@ def _value(key: str, tensor: Tensor, rule: Mapping[str, Any]) -> Tensor:
     return torch.from_numpy(np.asarray(x)).float()
 
 
-def filled(network: Network, rule: Mapping[str, Any]) -> Network:
+def filled[Network: nn.Module](network: Network, rule: Mapping[str, Any]) -> Network:
     """The network with the state of a rule, checked against the recorded hash if there is one."""
     state = fill_by_rule(network.state_dict(), rule)
     if "sha256" in rule:

@@ -138,7 +138,7 @@ class Calls(TorchFunctionMode):
 class Random(torch.Generator):
     """A random generator that says that it is on the device that was asked for."""
 
-    def __new__(cls, device: Any = "cpu") -> "Random":
+    def __new__(cls, device: Any = "cpu") -> Random:
         return super().__new__(cls)
 
     def __init__(self, device: Any = "cpu") -> None:

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 import torch
-from oracle_state import Network, filled
+from oracle_state import filled
 from torch import Tensor
 
 from tempcons.networks.encoders import E4EEncoder, IRBackbone, ReStyleEncoder
@@ -56,7 +56,7 @@ def signal(*shape: int) -> Tensor:
     return torch.sin(count * 0.7 + torch.cos(count * 0.013)).reshape(shape).float()
 
 
-def by_rule(network: Network) -> Network:
+def by_rule[Network: torch.nn.Module](network: Network) -> Network:
     return filled(network, ENCODER_RULE if isinstance(network, IRBackbone) else RULE)
 
 

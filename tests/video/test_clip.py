@@ -1,7 +1,5 @@
 """Loading clips from videos and folders: frame selection, readers, caching and errors."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """Subtitles, chapters and metadata are copied to the edited video."""
 
-from __future__ import annotations
-
 import logging
 from fractions import Fraction
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Detection of scene cuts and letterbox bars."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

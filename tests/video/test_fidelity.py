@@ -1,7 +1,5 @@
 """A result keeps what a video editor needs: the source's bit depth, colours and timecode."""
 
-from __future__ import annotations
-
 import logging
 from fractions import Fraction
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Ordering and reading folders of images."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Large frame arrays are packed as lossless video."""
 
-from __future__ import annotations
-
 import gc
 import multiprocessing
 import pickle

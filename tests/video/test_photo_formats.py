@@ -1,7 +1,5 @@
 """Photos keep their bit depth, alpha, colours and EXIF. Animations are read as videos."""
 
-from __future__ import annotations
-
 import io
 import logging
 import struct

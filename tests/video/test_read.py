@@ -1,7 +1,5 @@
 """Videos are decoded as a player displays them."""
 
-from __future__ import annotations
-
 import struct
 from contextlib import ExitStack
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """Inputs that are too large or not a clip are rejected with a specific error, before pixels are decoded."""
 
-from __future__ import annotations
-
 import struct
 import zlib
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Property: a frame that is read after a seek equals the one decoded from the start, in each container and codec."""
 
-from __future__ import annotations
-
 import os
 import zlib
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """The image of x-t slices."""
 
-from __future__ import annotations
-
 import numpy as np
 from PIL import Image
 from videos import moving_square

@@ -1,7 +1,5 @@
 """Audio is copied or re-encoded, and stays in sync with the frames."""
 
-from __future__ import annotations
-
 import logging
 from pathlib import Path
 

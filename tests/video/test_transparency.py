@@ -1,7 +1,5 @@
 """Transparent sources, and the edit as an RGBA layer."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

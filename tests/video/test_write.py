@@ -1,7 +1,5 @@
 """Writing videos and frame arrays."""
 
-from __future__ import annotations
-
 import resource
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -30,7 +30,7 @@ class Photographs:
     held_out: list[np.ndarray]
 
     @classmethod
-    def read(cls, data: Path) -> "Photographs":
+    def read(cls, data: Path) -> Photographs:
         """Read the JPEG files in ``faces512`` and in ``ffhq128/ffhq128.tar``."""
         aligned = []
         frames = []

@@ -45,7 +45,7 @@ class Sample:
         """Return the encoder's input, each time with other noise."""
         return as_tensor(recorded(self.picture, random, self.grain))
 
-    def shifted(self, shift: tuple[int, int]) -> "Sample":
+    def shifted(self, shift: tuple[int, int]) -> Sample:
         """Return the sample after its picture has moved down and right by some px, while its code stays."""
         styled = None if self.styled is None else self.styled.roll(shift, (2, 3))
         picture = np.roll(self.picture, shift, (0, 1))

@@ -133,7 +133,7 @@ def _parse(source: bytes) -> tuple[str, list[str]]:
     """Return the SHA-256 of a module's syntax tree, and the names that it imports. Relative ones start with dots."""
     try:
         tree = ast.parse(source)
-    except (SyntaxError, ValueError):  # importing it reports that
+    except SyntaxError, ValueError:  # importing it reports that
         return "", []
     for block in _blocks(tree):  # comments never reach the syntax tree, but docstrings do
         block[:] = [node for node in block if not (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant))]

@@ -66,7 +66,7 @@ def _has_stale_bytecode(path: str) -> bool:
         if _changed_ns(cache_from_source(path)) >= _changed_ns(path):
             return False
         is_stale = loader.get_code("source") != loader.source_to_code(loader.get_data(path), path)
-    except (OSError, SyntaxError, ValueError, EOFError):  # there is no bytecode, or the import reports the error
+    except OSError, SyntaxError, ValueError, EOFError:  # there is no bytecode, or the import reports the error
         return False
     if is_stale:
         log.warning("Python runs an earlier version of %s; save it again, or delete its __pycache__", path)

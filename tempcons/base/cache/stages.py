@@ -180,7 +180,7 @@ def find_damage(folder: Path) -> str | None:
         manifest = json.loads((folder / MANIFEST).read_text(encoding="utf-8"))
         if manifest.pop("hash") != _hash_manifest(manifest):
             return MANIFEST
-    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+    except OSError, ValueError, KeyError, TypeError, AttributeError:
         return MANIFEST
     actual = _describe(folder)
     return next((name for name, expected in manifest["files"].items() if actual.get(name) != expected), None)

@@ -100,7 +100,7 @@ def _is_stage(folder: Path) -> bool:
         return True
     try:  # a sweep's job has such a name and a manifest too
         return "depends" in json.loads((folder / MANIFEST).read_bytes())
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         return False
 
 

@@ -18,7 +18,7 @@ class Event:
         return json.dumps([type(self).__name__, asdict(self)])
 
     @staticmethod
-    def from_json(line: str) -> "Event":
+    def from_json(line: str) -> Event:
         """Invert :meth:`to_json`."""
         name, fields = json.loads(line)
         return {kind.__name__: kind for kind in Event.__subclasses__()}[name](**fields)

@@ -17,7 +17,7 @@ from tempcons.base.runtime.own_files import STATE, fingerprint, in_the_way, move
 from tempcons.base.runtime.run_files import LOG, MANIFEST, STAGING, files_of_stored_run, record_of_run
 from tempcons.errors import ConfigError
 
-_current: ContextVar["Claim | None"] = ContextVar("claim", default=None)
+_current: ContextVar[Claim | None] = ContextVar("claim", default=None)
 
 
 class Claim:

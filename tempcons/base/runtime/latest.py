@@ -34,7 +34,7 @@ def is_link(path: Path) -> bool:
     """Return whether a path is a symbolic link or a junction. ``Path.is_symlink`` doesn't know junctions."""
     try:
         path.readlink()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     return True
 

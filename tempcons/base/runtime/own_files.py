@@ -34,7 +34,7 @@ class FileRecord:
         try:
             entries = json.loads(self.path.read_bytes())
             return {name: value for name, value in entries if value and fingerprint(self.folder, name) == value}
-        except (OSError, ValueError, TypeError):  # without a readable record, no file is ours
+        except OSError, ValueError, TypeError:  # without a readable record, no file is ours
             return {}
 
     def write(self, *versions: Mapping[str, str | None]) -> None:

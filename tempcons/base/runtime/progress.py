@@ -5,19 +5,16 @@ import sys
 import time
 from collections.abc import Iterable, Iterator, Sized
 from contextlib import ExitStack
-from typing import TypeVar
 
 from tempcons.base.runtime.events import LoopProgress, emit
 from tempcons.base.runtime.shared_context import shared_context
-
-Item = TypeVar("Item")
 
 log = logging.getLogger(__name__)
 
 LOG_EVERY_S, EMIT_EVERY_S = 15.0, 0.25
 
 
-def track(iterable: Iterable[Item], description: str, total: int | None = None) -> Iterable[Item]:
+def track[Item](iterable: Iterable[Item], description: str, total: int | None = None) -> Iterable[Item]:
     """Yield the ``total`` items of ``iterable``, and show the progress and the time left."""
     if total is None and isinstance(iterable, Sized):
         total = len(iterable)
@@ -46,7 +43,7 @@ def show_progress() -> Iterator[None]:
         yield
 
 
-def _with_events(iterable: Iterable[Item], total: int) -> Iterator[Item]:
+def _with_events[Item](iterable: Iterable[Item], total: int) -> Iterator[Item]:
     emitted_s = time.monotonic()
     for done, item in enumerate(iterable, start=1):
         # Before the item is yielded, because a consumer that counts the items never resumes after the last one.
@@ -56,7 +53,7 @@ def _with_events(iterable: Iterable[Item], total: int) -> Iterator[Item]:
         yield item
 
 
-def _with_log(iterable: Iterable[Item], description: str, total: int | None) -> Iterator[Item]:
+def _with_log[Item](iterable: Iterable[Item], description: str, total: int | None) -> Iterator[Item]:
     started_s = logged_s = time.monotonic()
     for done, item in enumerate(iterable, start=1):
         yield item

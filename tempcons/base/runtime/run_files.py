@@ -46,7 +46,7 @@ def files_of_stored_run(folder: Path) -> set[str]:
     try:
         manifest = json.loads((folder / MANIFEST).read_bytes())
         outputs = list(map(glob.escape, manifest.get("outputs", {}).values()))
-    except (OSError, ValueError, TypeError, AttributeError):  # there is none, or it is somebody else's
+    except OSError, ValueError, TypeError, AttributeError:  # there is none, or it is somebody else's
         return set()
     if "environment" not in manifest:
         return set()

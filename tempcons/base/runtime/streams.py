@@ -5,17 +5,14 @@ from collections.abc import Callable, Generator, Hashable, Iterable, Iterator
 from concurrent.futures import Executor, Future, ThreadPoolExecutor, wait
 from functools import cache, lru_cache, partial
 from threading import Lock
-from typing import Any, TypeVar
+from typing import Any
 
 import cv2
 
 from tempcons.base.runtime.shared_context import shared_context
 
-Item = TypeVar("Item")
-Result = TypeVar("Result")
 
-
-def prefetch(items: Iterable[Item], depth: int = 3) -> Generator[Item, None, None]:
+def prefetch[Item](items: Iterable[Item], depth: int = 3) -> Generator[Item]:
     """Yield the items, while another thread prepares up to ``depth`` of them in advance. No item may be None."""
     source = iter(items)
     thread = ThreadPoolExecutor(1)
@@ -28,13 +25,15 @@ def prefetch(items: Iterable[Item], depth: int = 3) -> Generator[Item, None, Non
         thread.shutdown(cancel_futures=True)
 
 
-def in_parallel(function: Callable[[Item], Result], items: Iterable[Item], threads: int) -> Iterator[Result]:
+def in_parallel[Item, Result](
+    function: Callable[[Item], Result], items: Iterable[Item], threads: int
+) -> Iterator[Result]:
     """Yield a function's results in order, while some threads compute the next ones."""
     with ThreadPoolExecutor(threads) as pool:
         yield from map_ahead(pool, function, items, threads)
 
 
-def map_ahead(
+def map_ahead[Item, Result](
     pool: Executor, function: Callable[[Item], Result], items: Iterable[Item], ahead: int
 ) -> Iterator[Result]:
     """Like ``pool.map``, but only ``ahead`` items are read in advance. No call is still running when it has ended."""
@@ -50,7 +49,7 @@ def map_ahead(
         wait(pending)
 
 
-def shared_cache(function: Callable[..., Result], size: int) -> Callable[..., Result]:
+def shared_cache[Result](function: Callable[..., Result], size: int) -> Callable[..., Result]:
     """Remember a function's most recent ``size`` results.
 
     Unlike with ``lru_cache``, a thread waits for a result that another thread is computing, and doesn't repeat it.
@@ -79,7 +78,7 @@ def opencv_in_one_thread() -> Iterator[None]:
     cv2.setNumThreads(previous)
 
 
-def with_lookahead(items: Iterable[Item]) -> Iterator[tuple[Item, Callable[[], Iterator[Item]]]]:
+def with_lookahead[Item](items: Iterable[Item]) -> Iterator[tuple[Item, Callable[[], Iterator[Item]]]]:
     """Yield each item with a function that peeks at the later ones. Only those that are peeked at are buffered."""
     source = iter(items)
     buffered = deque[Item]()

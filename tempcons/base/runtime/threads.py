@@ -13,7 +13,7 @@ import cv2
 import torch
 from torch import Tensor
 
-from tempcons.base.runtime.streams import Item, Result, map_ahead
+from tempcons.base.runtime.streams import map_ahead
 
 AT_ONCE = 4  # maximum number of concurrent frames; more would fill a small GPU
 
@@ -34,7 +34,7 @@ def limit_threads(requested: int | None = None) -> None:
 limit_threads()  # for every command that computes; a run may request another number later
 
 
-def in_threads(
+def in_threads[Item, Result](
     function: Callable[[Item], Result], items: Iterable[Item], device: torch.device | str = "cpu"
 ) -> Iterator[Result]:
     """Map ``function`` over the items in order, in workers that divide PyTorch's threads; few results are buffered.

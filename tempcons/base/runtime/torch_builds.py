@@ -15,8 +15,8 @@ PCI_DEVICES = Path("/sys/bus/pci/devices")  # Linux lists the graphics cards her
 NVIDIA_VENDOR = "0x10de"
 DISPLAY_CLASS = "0x03"
 # PyTorch's builds, the preferred first: the oldest driver that runs each, and the compute capabilities it has code for.
-BUILDS = {"cu130": (580, range(75, 130)), "cu126": (525, range(50, 100))}
-DEFAULT_BUILD = "cu130"  # pip installs this one on Linux
+BUILDS = {"cu132": (580, range(75, 130)), "cu126": (525, range(50, 100))}
+DEFAULT_BUILD = "cu132"  # pip installs this one on Linux
 
 
 def choose_build() -> tuple[str, str]:
@@ -61,7 +61,7 @@ def query_driver() -> tuple[int, int] | None:
     command = ["nvidia-smi", "--query-gpu=driver_version,compute_cap", "--format=csv,noheader"]
     try:
         answer = subprocess.run(command, capture_output=True, encoding="utf-8", errors="replace", timeout=10).stdout
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return None
     rows = re.findall(r"^(\d+)[\d.]*, (\d+)\.(\d)$", answer, re.MULTILINE)
     return max(((int(driver), int(major + minor)) for driver, major, minor in rows), default=None)

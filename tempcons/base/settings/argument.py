@@ -17,7 +17,7 @@ class Argument(NamedTuple):
     value: str
 
     @classmethod
-    def parse(cls, text: str) -> "Argument":
+    def parse(cls, text: str) -> Argument:
         """Split any text; this never fails."""
         key, equals, value = text.partition("=")
         name = key.lstrip("+~")

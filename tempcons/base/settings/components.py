@@ -4,8 +4,6 @@ A target is code. Only the user's command line and config files may name one, an
 (:mod:`tempcons.run.saved.foreign_code`).
 """
 
-from __future__ import annotations
-
 import dataclasses
 import inspect
 import re
@@ -14,7 +12,7 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from importlib import import_module
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from tempcons.base.settings.typed import convert_value, settings_of, typed_arguments
 from tempcons.errors import ConfigError, TempconsError, near_names
@@ -22,8 +20,6 @@ from tempcons.errors import ConfigError, TempconsError, near_names
 TARGET, PARTIAL, ARGS, RECURSIVE = "_target_", "_partial_", "_args_", "_recursive_"
 RESERVED = (TARGET, PARTIAL, ARGS, RECURSIVE, "_convert_")  # Hydra's keys; arguments are always plain values
 ORIGIN = "_component"  # the attribute in which an instance remembers the component that it was built from
-
-Instance = TypeVar("Instance")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -119,7 +115,7 @@ class Component:
         self._map_nested(Component.check, self._written, self.where)
         return named
 
-    def build(self, interface: type[Instance] | Any = object, **defaults: Any) -> Instance:
+    def build[Instance](self, interface: type[Instance] | Any = object, **defaults: Any) -> Instance:
         """Create the instance with ``hydra.utils.instantiate``, after the checks of :meth:`check`.
 
         Hydra gets one component at a time, innermost first, so that each has its own errors and its own cache key.

@@ -38,7 +38,7 @@ def folders_in(arguments: Sequence[str]) -> tuple[Path, ...]:
         elif name.lstrip("+") == "hydra.searchpath":
             try:
                 sources += map(str, yaml.safe_load(value))
-            except (yaml.YAMLError, TypeError):  # Hydra reports it
+            except yaml.YAMLError, TypeError:  # Hydra reports it
                 continue
     return tuple(filter(None, map(folder_of, sources)))
 

@@ -192,7 +192,7 @@ def split_flags(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
 
 @shared_context
 def lazy_help_allowed() -> Iterator[None]:
-    """Switch off the check of help texts in Python 3.14's argparse, which rejects that of ``--shell-completion``."""
+    """Switch off the check of help texts in argparse, which rejects that of ``--shell-completion``."""
     argparse.ArgumentParser._check_help = lambda parser, action: None  # type: ignore[attr-defined]
     yield
     del argparse.ArgumentParser._check_help  # type: ignore[attr-defined]  # restores the inherited method

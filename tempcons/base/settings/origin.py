@@ -26,13 +26,13 @@ class Origin:
     primary: Path | None = None  # the primary config; with None, all values count as the user's own
 
     @classmethod
-    def of_overrides(cls, overrides: Sequence[str]) -> "Origin":
+    def of_overrides(cls, overrides: Sequence[str]) -> Origin:
         """Describe conf/config.yaml with these overrides, among which there may be a ``--config-dir``."""
         settings = (override for override in overrides if not override.lstrip("+").startswith(("-", "hydra")))
         return cls(tuple(settings), folders_in(overrides), CONF / "config")
 
     @classmethod
-    def of_job(cls, hydra: Any) -> "Origin":
+    def of_job(cls, hydra: Any) -> Origin:
         """Describe a job, given the section ``hydra`` of its configuration."""
         sources = [source for source in hydra.runtime.config_sources if source.provider not in ("hydra", "schema")]
         folders = list(filter(None, (folder_of(f"{source.schema}://{source.path}") for source in sources)))

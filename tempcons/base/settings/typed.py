@@ -4,7 +4,7 @@ import dataclasses
 import math
 from functools import partial
 from pathlib import Path
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Annotated, Any, Literal, NamedTuple, Union, get_args, get_origin, get_type_hints
 
 from tempcons.errors import ConfigError, check_number, near_names
@@ -71,7 +71,7 @@ def convert_value(hint: Any, value: Any, where: str) -> Any:
     if dataclasses.is_dataclass(hint):
         build = getattr(hint, "from_setting", partial(build_dataclass, hint))  # type: ignore[arg-type]
         return value if isinstance(value, hint) else build(value, where)  # type: ignore[arg-type]
-    if origin in (UnionType, Union):
+    if origin is Union:
         last = [kind for kind in arguments if kind is not NoneType][-1]
         return convert_value(next((kind for kind in arguments if type(value) is kind), last), value, where)
     if origin is dict and isinstance(value, dict):

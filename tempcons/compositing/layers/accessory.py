@@ -4,8 +4,6 @@ The face mesh occludes the glasses through a depth test, and hair and objects th
 eye distances.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 import cv2

@@ -27,21 +27,21 @@ class Displacement(NamedTuple):
     gains: np.ndarray  # (3,) relative change of the gap of each of ``mesh.OPENINGS``
 
     @classmethod
-    def none(cls) -> "Displacement":
+    def none(cls) -> Displacement:
         """Create a displacement that moves nothing."""
         return cls(np.zeros((1, mesh.POINTS, 3)), np.zeros((1, 2)), np.ones(1), np.zeros(len(mesh.OPENINGS)))
 
     @classmethod
-    def from_offsets(cls, offsets: np.ndarray, gains: np.ndarray) -> "Displacement":
+    def from_offsets(cls, offsets: np.ndarray, gains: np.ndarray) -> Displacement:
         """Create a displacement from offsets (468, 3), whose effect on the gaps is replaced by ``gains`` (3,)."""
         return cls(_keeping_gaps(offsets)[None], np.zeros((1, 2)), np.ones(1), gains)
 
-    def confined(self, weights: np.ndarray) -> "Displacement":
+    def confined(self, weights: np.ndarray) -> Displacement:
         """Multiply the displacement of each point by a weight (468,) in [0, 1]."""
         offsets = np.stack([_keeping_gaps(weighted) for weighted in self.offsets * weights[:, None]])
         return self._replace(offsets=offsets, gains=self.gains * [weights[contour].mean() for contour in mesh.OPENINGS])
 
-    def scaled(self, factor: float) -> "Displacement":
+    def scaled(self, factor: float) -> Displacement:
         """Multiply the displacement by ``factor``."""
         return self._replace(offsets=factor * self.offsets, gains=factor * self.gains)
 

@@ -5,8 +5,6 @@
 Both terms scale with the frame's own light. The eyes and the inside of the mouth are left unchanged.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace

@@ -3,8 +3,6 @@
 Masks and images are on the crop's grid, (N, N). Pixels where nothing is pasted keep their exact values.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 

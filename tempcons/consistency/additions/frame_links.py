@@ -38,7 +38,7 @@ class FrameLink:
     trust: np.ndarray  # (h, w) from 0 to 1; low where the flow is wrong, or where the change is real
 
     @classmethod
-    def between(cls, a: SourcedFrame, b: SourcedFrame) -> "FrameLink":
+    def between(cls, a: SourcedFrame, b: SourcedFrame) -> FrameLink:
         """Estimate the link from a to b. Each flow stays within one video, as a drawing can't be matched to a photo."""
         guess = coarse_flow(a.edit, b.edit)
         flow = fine_flow(a.edit, b.edit, guess)
@@ -50,7 +50,7 @@ class FrameLink:
         error = fast_blur(change + energy(round_trip / ROUND_TRIP_PX), ERROR_SIGMA_PX)
         return cls(flow, np.exp(-error.clip(max=16)) * inside(flow))  # tiny numbers are slow
 
-    def reversed(self) -> "FrameLink":
+    def reversed(self) -> FrameLink:
         """Return the link from the other frame to the first."""
         back = inverted(self.flow)
         return FrameLink(back, warp(self.trust, back) * inside(back))

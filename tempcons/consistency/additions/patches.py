@@ -4,8 +4,6 @@ The generator is convolutional, so the cost of a step follows the patch's area, 
 elsewhere.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

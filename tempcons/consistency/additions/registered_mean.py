@@ -41,11 +41,11 @@ class Mean:
     weight: np.ndarray  # (h, w) how many frames it holds
 
     @classmethod
-    def of(cls, frame: np.ndarray) -> "Mean":
+    def of(cls, frame: np.ndarray) -> Mean:
         """Return the mean of a single frame (h, w, 3)."""
         return cls(frame, np.ones(size_of(frame), np.float32))
 
-    def carried(self, link: FrameLink, factor: float) -> "Mean":
+    def carried(self, link: FrameLink, factor: float) -> Mean:
         """Move the mean to the frame at which a link starts, and multiply its weight by the trust and a factor."""
         soft = warp(self.colours, link.flow)
         sharp = warp(self.colours, link.flow, sharp=True)
@@ -53,7 +53,7 @@ class Mean:
         weight = factor * link.trust * warp(self.weight, link.flow)
         return Mean(colours, weight)
 
-    def joined(self, other: "Mean | None") -> "Mean":
+    def joined(self, other: Mean | None) -> Mean:
         """Return the mean of the frames of both."""
         if other is None:
             return self
@@ -89,7 +89,7 @@ class RegisteredMean:
     def __iter__(self) -> Iterator[np.ndarray]:
         """Yield the solved frames (H, W, 3), float32 from about 0 to 255."""
         means = (mean for scene in self.edited.scenes for mean in self._means(scene))
-        return map(self._corrected, self.edited.frames.stream(), means)
+        return map(self._corrected, self.edited.frames.stream(), means, strict=True)
 
     def _means(self, scene: range) -> Iterator[Mean]:
         frames = list[LinkedFrame]()

@@ -30,7 +30,7 @@ class CodeUnit:
     rows: int  # the leading rows of a code that count, which are those that phase 1 trains
 
     @classmethod
-    def of(cls, generator: ImageGenerator, codes: Tensor) -> "CodeUnit":
+    def of(cls, generator: ImageGenerator, codes: Tensor) -> CodeUnit:
         """Return the unit for a generator and a clip's codes (T, ...)."""
         if isinstance(generator, FaceGenerator):
             samples = generator.sample_codes(SAMPLES, torch.Generator().manual_seed(0))

@@ -4,8 +4,6 @@ Freezing, averaging and blurring all lower E_warp. It is therefore reported with
 long-range error, the distance to the direct edit, and detail and motion relative to the direct edit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial

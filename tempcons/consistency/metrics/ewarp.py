@@ -4,8 +4,6 @@ Images (B, 3, H, W) are passed in [-1, 1] and measured on the scale [0, 1]. Flow
 Masks are (B, 1, H, W) on a's grid, 1 where visible.
 """
 
-from __future__ import annotations
-
 import math
 import warnings
 from collections.abc import Iterable

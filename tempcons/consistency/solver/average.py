@@ -31,7 +31,7 @@ class Correction:
         """Correct a small frame (h, w, C)."""
         return warp(scaled(image, self.gain) + self.offset, self.shape, sharp=True)
 
-    def then(self, second: "Correction") -> "Correction":
+    def then(self, second: Correction) -> Correction:
         """Combine this correction with one that follows it."""
         offset = scaled(self.offset, second.gain) + warp(second.offset, -self.shape)
         return Correction(self.gain * second.gain, offset, chained(second.shape, self.shape))

@@ -41,7 +41,7 @@ class LargeReference:
     pixels: np.ndarray  # (H, W, C) with its colours corrected, but not its shape
 
     @classmethod
-    def of(cls, reference: Reference, frame: np.ndarray) -> "LargeReference":
+    def of(cls, reference: Reference, frame: np.ndarray) -> LargeReference:
         """Correct the colours of a reference frame's pixels."""
         correction = reference.correction
         return cls(reference, scaled(frame, correction.gain) + resized(correction.offset, size_of(frame)))

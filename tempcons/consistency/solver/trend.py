@@ -32,7 +32,7 @@ class MapNoise:
     jump: float  # how far its largest step exceeds the usual ones, as when a tool scales each frame to the full range
     pixels: np.ndarray  # (h, w) the standard deviation of the intensities, once that gain is removed
 
-    def among(self, others: Sequence["MapNoise"]) -> "MapNoise":
+    def among(self, others: Sequence[MapNoise]) -> MapNoise:
         """Return this noise with the scale's worst noise among some frames around it."""
         return replace(self, scale=max(other.scale for other in others), jump=max(other.jump for other in others))
 

@@ -1,7 +1,5 @@
 """What the solver reads: the edit at its full size, and small copies of the edit and of its source."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Editors that change the latent codes."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Callable
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Editors that change the generator."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The interface of an inversion method. This module can be imported without PyTorch."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING
 

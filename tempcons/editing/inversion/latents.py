@@ -1,7 +1,5 @@
 """The result of an inversion."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The bundled inversion methods. Settings are checked before PyTorch is loaded, so each imports it only to work."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, field, replace
 from functools import partial

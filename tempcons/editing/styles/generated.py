@@ -98,7 +98,7 @@ class NoisyGenerator(nn.Module):
             values = plain if noise is None else noise.permute(0, 2, 3, 1)
             maps.data = values.expand_as(maps).contiguous().to(maps)
 
-    def copy_noise(self, other: "NoisyGenerator") -> None:
+    def copy_noise(self, other: NoisyGenerator) -> None:
         """Set the noise that another copy of the generator has."""
         for maps, others in zip(self.maps, other.maps, strict=True):
             maps.data = others.data.clone()

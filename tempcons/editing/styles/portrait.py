@@ -1,7 +1,5 @@
 """An aligned portrait with its mesh and masks: an example of a style, or a generated face."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path

@@ -57,7 +57,7 @@ class _Rival(NamedTuple):
     pose: Pose
 
     @classmethod
-    def of(cls, face: Measurement) -> "_Rival":
+    def of(cls, face: Measurement) -> _Rival:
         return cls(face.points, face.confidence, load_template().pose_of(face.points))
 
 

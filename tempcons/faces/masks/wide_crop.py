@@ -3,8 +3,6 @@
 The head parser is trained on such crops too. They show all of the hair.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import cv2

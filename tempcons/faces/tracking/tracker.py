@@ -26,7 +26,7 @@ from tempcons.faces.tracking.search import CONFIDENT, is_near, search, search_th
 from tempcons.faces.tracking.selection import PersonChoice, Selector
 from tempcons.faces.tracking.stillness import STRIDE
 from tempcons.faces.tracking.track import Track
-from tempcons.video.buffer import Frame, FrameBuffer
+from tempcons.video.buffer import FrameBuffer
 from tempcons.video.cuts import mark_cuts
 
 LAG = 10  # default delay in frames; optical flow bridges a loss of the face that is shorter than this
@@ -76,7 +76,7 @@ class Tracker:
         self._tracks = list[Track]()
         self._failed_searches = 0
 
-    def __call__(self, frames: Iterable[Frame]) -> Iterator[tuple[Frame, list[TrackedHead]]]:
+    def __call__[Frame: FrameBuffer](self, frames: Iterable[Frame]) -> Iterator[tuple[Frame, list[TrackedHead]]]:
         """Yield each frame with its :meth:`heads`."""
         pending = deque[Frame]()
 
@@ -155,7 +155,9 @@ class Tracker:
         self._failed_searches = self._failed_searches + 1 if is_missing else 0
         if faces and not self._tracks:
             self.quarters = upright_turn(faces[0])
-        self._tracks += map(Track, self._people.identify(faces, [track.person for track in self._tracks]), faces)
+        self._tracks += map(
+            Track, self._people.identify(faces, [track.person for track in self._tracks]), faces, strict=True
+        )
         return bool(faces or (self._tracks and is_due))
 
     def _search(self, frame: FrameBuffer, is_thorough: bool) -> list[MeshDetection]:

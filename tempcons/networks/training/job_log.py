@@ -49,5 +49,5 @@ def supersede_offline_logs(folder: Path) -> None:
 def _read(folder: Path) -> dict[str, str]:
     try:
         return dict(json.loads((folder / JOB_FILE).read_text(encoding="utf-8")))
-    except (FileNotFoundError, ValueError, TypeError):  # a damaged file means a new run, which repeats no point
+    except FileNotFoundError, ValueError, TypeError:  # a damaged file means a new run, which repeats no point
         return {}

@@ -1,7 +1,5 @@
 """Logging of a run: every logger gets the curves of both phases on one axis, and the final metrics."""
 
-from __future__ import annotations
-
 import glob
 from collections import defaultdict
 from collections.abc import Mapping, Sequence

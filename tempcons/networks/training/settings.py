@@ -1,7 +1,5 @@
 """Trainer settings. This module can be imported without PyTorch."""
 
-from __future__ import annotations
-
 import sys
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, Literal

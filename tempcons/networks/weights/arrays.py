@@ -41,5 +41,5 @@ def holds_style(path: Path) -> bool:
     try:
         with safe_open(path, "np") as file:
             return (file.metadata() or {}).get("kind") == STYLE_KIND
-    except (SafetensorError, OSError):
+    except SafetensorError, OSError:
         return False

@@ -213,7 +213,7 @@ def find_package(requirement: str, folder: Path) -> str:
     """
     # pip runs the setup.py of a source package that it downloads. Where it may take wheels only, it names the file.
     options = ["-vv", "--disable-pip-version-check", "--retries", "1", "--no-deps", "--only-binary", ":all:"]
-    # The files in a wheel are wanted, whatever machine it is for.
+    # The files in a wheel are wanted, whatever machine and Python it is for. MediaPipe's has none for newer Pythons.
     options += ["--python-version", "3.11", "--platform", "manylinux_2_28_x86_64"]
     command = [sys.executable, "-m", "pip", "download", *options, "--dest", str(folder), requirement]
     index = os.environ.get("UV_DEFAULT_INDEX") or os.environ.get("UV_INDEX_URL")

@@ -4,15 +4,13 @@ All functions raise a WeightsError that names the file if it is missing, damaged
 package that it needs is not installed.
 """
 
-from __future__ import annotations
-
 import logging
 import zipfile
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 import torch
@@ -41,8 +39,6 @@ MAX_NPZ_BYTES = 2 << 30  # unpacked; the largest supported network has about hal
 USES_OF_RESULT = "give it as family.generator or as codes, or read its folder with tempcons.load"
 # The kinds of checkpoints that contain a StyleGAN2.
 WITH_GENERATOR = (layouts.GENERATOR, layouts.E4E, layouts.RESTYLE_PSP, layouts.RESTYLE_E4E, layouts.MAPPER)
-
-Network = TypeVar("Network", bound=nn.Module)
 
 
 @dataclass(frozen=True)
@@ -118,7 +114,7 @@ def open_checkpoint(path: Path, *kinds: str, size: int | None = None) -> Iterato
             yield contents
 
 
-def load_into(network: Network, state: State) -> Network:
+def load_into[Network: nn.Module](network: Network, state: State) -> Network:
     """Load weights into a network on the meta device; PyTorch reports missing, unexpected and misshapen tensors."""
     network.to_empty(device="cpu").load_state_dict(state)
     return network.eval()

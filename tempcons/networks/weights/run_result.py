@@ -19,7 +19,7 @@ from tempcons.networks.clip_detail import DetailedGenerator
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.module_copy import COMPILED_MODULE
 from tempcons.networks.weights.fitted_generator import adapt_to_format_1
-from tempcons.networks.weights.stored_detail import BUFFER, Generator, with_stored_detail
+from tempcons.networks.weights.stored_detail import BUFFER, with_stored_detail
 
 FORMAT = 2
 HEADER_KEY = "tempcons"
@@ -37,7 +37,7 @@ class ResultFile:
     tensors: dict[str, Tensor]
 
     @classmethod
-    def read(cls, path: Path, with_tensors: bool = True) -> "ResultFile":
+    def read(cls, path: Path, with_tensors: bool = True) -> ResultFile:
         """Read a file, or only its header; InputError if it is damaged or of a newer format."""
         try:
             with safe_open(path, "pt") as file:
@@ -73,7 +73,7 @@ class ResultFile:
             return False
         return all(name in state and state[name].to(value.dtype).equal(value) for name, value in changed.items())
 
-    def tuned(self, original: Generator) -> Generator:
+    def tuned[Generator: nn.Module](self, original: Generator) -> Generator:
         """Return the frozen generator of the result. It takes over the original's weights, and changes them.
 
         Raises:
@@ -98,7 +98,7 @@ def holds_result(path: Path) -> bool:
     try:
         with safe_open(path, "pt") as file:
             return "codes.varies" in set(file.keys())
-    except (SafetensorError, OSError):
+    except SafetensorError, OSError:
         return False
 
 

@@ -27,7 +27,7 @@ class FlowConfig:
     size: int | None = None  # side in px at which training computes flow; None: half the generator's, at least 128
 
     @classmethod
-    def from_setting(cls, values: Any, where: str) -> "FlowConfig":
+    def from_setting(cls, values: Any, where: str) -> FlowConfig:
         """Split a setting into the size and the network's own settings."""
         component = Component.from_setting(values, where)
         size = convert_value(PositiveCount | None, values.get("size"), f"{where}.size")

@@ -12,7 +12,7 @@ The buffer has the bytes of a safetensors file with these tensors:
 import copy
 from collections.abc import Mapping
 from itertools import count
-from typing import TypeVar, cast
+from typing import cast
 
 import cv2
 import numpy as np
@@ -29,8 +29,6 @@ from tempcons.networks.thumbnail import ThumbnailHead, Thumbnails
 
 BUFFER = "stored_detail"
 GENERATOR = "proxy.generator."
-
-Generator = TypeVar("Generator", bound=nn.Module)
 
 
 class EncodedFrames(StreamedFrames):
@@ -62,7 +60,7 @@ def pack_detail(detail: ClipDetail, published: dict[str, Tensor]) -> Tensor:
     return torch.frombuffer(bytearray(data), dtype=torch.uint8)
 
 
-def with_stored_detail(published: Generator, state: Mapping[str, Tensor]) -> Generator:
+def with_stored_detail[Generator: nn.Module](published: Generator, state: Mapping[str, Tensor]) -> Generator:
     """Return the published generator with the detail in a state dict, also as a buffer; or as it is, without any."""
     if BUFFER not in state or not isinstance(published, MobileStyleGAN):
         return published

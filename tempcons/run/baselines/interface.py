@@ -1,7 +1,5 @@
 """The interface of a baseline, and the settings of Deep Video Prior. This module can be imported without Lightning."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

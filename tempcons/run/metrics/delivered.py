@@ -53,7 +53,7 @@ class FaceScorer:
         self.scenes = geometry.aligned.scenes
         half_sides = CROP_SCALE * np.ptp(points, axis=1).max(1, keepdims=True)
         self.quads = corners(points.mean(1), half_sides * [1, 0])
-        self.meshes = list(map(map_mesh, source_to_crop(self.quads, CROP_PX), geometry.points))
+        self.meshes = list(map(map_mesh, source_to_crop(self.quads, CROP_PX), geometry.points, strict=True))
         self.faces = [silhouette(vertices, (CROP_PX, CROP_PX)) > 0.5 for vertices in self.meshes]
         self.crops: dict[str, list[np.ndarray]] = {}
 

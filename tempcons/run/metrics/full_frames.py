@@ -43,7 +43,7 @@ class FaceMetrics:
     cuts: Collection[int] = ()
     device: torch.device | str = "cpu"
     stride: int = 1
-    source: "FaceMetrics | None" = None
+    source: FaceMetrics | None = None
 
     def __post_init__(self) -> None:
         self.source_flows: dict[int, SourceFlow] = {} if self.source is None else self.source.source_flows

@@ -1,7 +1,5 @@
 """Self-contained pages: images, videos, style and script are inside one HTML file."""
 
-from __future__ import annotations
-
 import io
 import math
 from base64 import b64encode

@@ -17,7 +17,7 @@ from tempcons.run.report.report import Run, provenance
 from tempcons.run.report.terminal import print_metrics
 from tempcons.run.stages.each_person import PersonResult, composited_clip
 from tempcons.run.stages.job import Job
-from tempcons.video.buffer import Frame
+from tempcons.video.buffer import FrameBuffer
 from tempcons.video.output import Targets, write_edited, write_full
 
 log = logging.getLogger(__name__)
@@ -35,7 +35,7 @@ def deliver(edits: Sequence[PersonResult], job: Job) -> dict[str, Path]:
     targets = Targets(job.claim.staging)
     title = f"{config.edit.name}, draft" if config.draft else config.title
 
-    def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
+    def edit[Frame: FrameBuffer](frames: Iterator[Frame]) -> Iterator[Frame]:
         for composite in (edit.composited.composite for edit in edits if edit.composited):
             frames = composite.render(prefetch(frames), job.clip)
         return frames

@@ -133,7 +133,7 @@ def read_status(folder: Path) -> dict[str, Any]:
     try:
         status = json.loads((folder / STATUS).read_text(encoding="utf-8"))
         is_whole = status["state"] != "done" or has_metrics(folder)
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return {"state": "missing"}
     return status if is_whole else {"state": "missing"}
 
@@ -142,5 +142,5 @@ def has_metrics(folder: Path) -> bool:
     """Return whether a run's folder has an undamaged ``metrics.json``."""
     try:
         return "direct" in json.loads((folder / METRICS).read_text(encoding="utf-8"))
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         return False

@@ -43,7 +43,7 @@ class Record:
     result: bytes = b""  # its metrics.json
 
     @classmethod
-    def requested(cls, typed: Texts, **fields: Any) -> "Record":
+    def requested(cls, typed: Texts, **fields: Any) -> Record:
         """Describe a run of which only the overrides are known."""
         return cls(**{"folder": None, "typed": typed, "values": typed, "sources": {COMMAND_LINE: typed}} | fields)
 

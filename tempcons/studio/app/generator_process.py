@@ -1,7 +1,5 @@
 """The preview's uses of PyTorch. They run in a helper process, and the server itself never imports it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import lru_cache

@@ -7,7 +7,7 @@ go into a second safetensors file, with one array for each value of their fields
 from collections.abc import Iterator, Sequence
 from dataclasses import is_dataclass, replace
 from pathlib import Path
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Any, Union, get_args, get_origin, get_type_hints
 
 import numpy as np
@@ -83,7 +83,7 @@ def _restore(kind: Any, arrays: Arrays, name: str) -> Any:
     arguments = get_args(kind)
     if name not in arrays:
         return None
-    if origin in (UnionType, Union):
+    if origin is Union:
         [kind] = (option for option in arguments if option is not NoneType)
         return _restore(kind, arrays, name)
     if isinstance(kind, type) and is_dataclass(kind):

@@ -10,14 +10,11 @@ from collections.abc import Callable
 from concurrent.futures import BrokenExecutor, ProcessPoolExecutor
 from multiprocessing import get_context, parent_process
 from threading import Thread
-from typing import TypeVar
 
 import cv2
 
 from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.errors import TempconsError
-
-Result = TypeVar("Result")
 
 
 class HelperProcess:
@@ -33,7 +30,7 @@ class HelperProcess:
         self._niceness = niceness
         self._executor = self._new_executor()
 
-    async def __call__(self, function: Callable[..., Result], *arguments: object) -> Result:
+    async def __call__[Result](self, function: Callable[..., Result], *arguments: object) -> Result:
         """Call a module-level function in the process, after the earlier calls."""
         executor = self._executor
         try:

@@ -168,7 +168,7 @@ def load_durations(file: Path) -> dict[str, float]:
     """Read the ``measured_s`` of earlier jobs; empty if the file is missing or damaged."""
     try:
         return {name: float(seconds) for name, seconds in json.loads(file.read_text(encoding="utf-8")).items()}
-    except (OSError, ValueError, AttributeError, TypeError):
+    except OSError, ValueError, AttributeError, TypeError:
         return {}
 
 

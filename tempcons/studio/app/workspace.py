@@ -5,15 +5,13 @@ import secrets
 from collections.abc import Callable, Coroutine, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from tempcons.studio.app.helper_process import HelperProcess
 from tempcons.studio.app.jobs import NICENESS, WorkerProcess
 from tempcons.studio.app.library import Library
 from tempcons.studio.app.options import Options
 from tempcons.studio.app.time_left import Stage
-
-Result = TypeVar("Result")
 
 
 class Workspace:
@@ -32,11 +30,11 @@ class Workspace:
         self._tasks: set[asyncio.Task] = set()
         self._jobs: list[WorkerProcess] = []
 
-    async def paint(self, function: Callable[[], Result]) -> Result:
+    async def paint[Result](self, function: Callable[[], Result]) -> Result:
         """Call a function that takes milliseconds, in the thread that paints."""
         return await asyncio.get_running_loop().run_in_executor(self._painting, function)
 
-    def start(self, coroutine: Coroutine[Any, Any, Result]) -> asyncio.Task[Result]:
+    def start[Result](self, coroutine: Coroutine[Any, Any, Result]) -> asyncio.Task[Result]:
         """Run a coroutine in the background."""
         task = asyncio.create_task(coroutine)
         self._tasks.add(task)

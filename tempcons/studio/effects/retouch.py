@@ -1,7 +1,5 @@
 """Retouches: effects that need no generator, each with a strength and a colour."""
 
-from __future__ import annotations
-
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any

@@ -155,7 +155,7 @@ class Effect:
         FRACTION.check("eye_opening", self.eye_opening)
 
     @classmethod
-    def from_setting(cls, values: Any, where: str) -> "Effect":
+    def from_setting(cls, values: Any, where: str) -> Effect:
         """Build an entry of a file. Raises ConfigError, also if its layer ignores a key, or has nothing to render."""
         try:
             effect = build_dataclass(cls, values, where)

@@ -1,7 +1,5 @@
 """The editor of ``edit=examples``. It can be imported without PyTorch."""
 
-from __future__ import annotations
-
 import logging
 import math
 import shutil

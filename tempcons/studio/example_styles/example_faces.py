@@ -35,7 +35,7 @@ class ExampleFace:
         """The distance between the eyes in the picture's pixels, as if the face were frontal."""
         return float(load_template().pose_of(self.points).scale)
 
-    def overlaps(self, other: "ExampleFace") -> bool:
+    def overlaps(self, other: ExampleFace) -> bool:
         """Return whether the centre of either face lies in the other's box."""
         first = Detection.around(self.points)
         second = Detection.around(other.points)

@@ -19,7 +19,7 @@ from tempcons.faces.tracking.tracker import Tracker
 from tempcons.studio.filters.people import PersonFilter, name_of
 from tempcons.studio.filters.people_renderer import PeopleRenderer
 from tempcons.studio.filters.settings import ApplySettings
-from tempcons.video.buffer import Frame, FrameBuffer, full_window
+from tempcons.video.buffer import FrameBuffer, full_window
 from tempcons.video.clip import open_clip
 from tempcons.video.clip_frames import Clip
 from tempcons.video.output import Targets, write_edited
@@ -60,7 +60,7 @@ def apply_filters(
         amounts = span.weights(clip.timestamps_s).tolist()
     uses = [_FilterUse(chosen, clip, settings) for chosen in filters]
 
-    def track(frames: Iterator[Frame]) -> Iterator[tuple[int, Frame, list[_Found]]]:
+    def track[Frame: FrameBuffer](frames: Iterator[Frame]) -> Iterator[tuple[int, Frame, list[_Found]]]:
         # A frame is passed on once all trackers are done with it, so none of them sees an edit.
         frames = prefetch(frames)
         queues = [deque[_Found]() for _ in uses]
@@ -69,7 +69,9 @@ def apply_filters(
         for index, frame in enumerate(frames):
             yield index, frame, [queue.popleft() for queue in queues]
 
-    def render(tracked: tuple[int, Frame, list[_Found]], renderers: Sequence[PeopleRenderer]) -> Frame:
+    def render[Frame: FrameBuffer](
+        tracked: tuple[int, Frame, list[_Found]], renderers: Sequence[PeopleRenderer]
+    ) -> Frame:
         index, frame, found = tracked
         people = sorted(zip(found, uses, renderers, strict=True), key=lambda person: person[0].scale)
         for heads, _, renderer in people:  # to the unedited frame
@@ -81,7 +83,7 @@ def apply_filters(
     def new_renderers() -> list[PeopleRenderer]:
         return [PeopleRenderer(chosen.filter, chosen.by_person, settings.strength) for chosen in filters]
 
-    def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
+    def edit[Frame: FrameBuffer](frames: Iterator[Frame]) -> Iterator[Frame]:
         if any(layer.needs_face for chosen in filters for layer in chosen.filter.layers):
             renderers = new_renderers()
             return (render(tracked, renderers) for tracked in prefetch(track(frames), TRACKED_AHEAD))
@@ -107,7 +109,7 @@ class _FilterUse:
         self._has_face, self._has_glasses, self._is_covered = np.zeros((3, len(clip.frames)), bool)
         self._shows_edit = False
 
-    def track(self, frames: Iterator[Frame], deliver: Callable[[_Found], None]) -> Iterator[Frame]:
+    def track[Frame: FrameBuffer](self, frames: Iterator[Frame], deliver: Callable[[_Found], None]) -> Iterator[Frame]:
         """Yield each frame of one pass over the clip, after its heads have gone to ``deliver``."""
         tracker = Tracker(self._person, self._parser, self._clip.fps)
         self._shows_others = tracker.shows_others

@@ -103,7 +103,7 @@ def _read_record(record: Path, key: str) -> dict[str, str]:
     try:
         values = json.loads(record.read_text(encoding="utf-8"))
         return dict(values["files"]) if values["key"] == key else {}
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return {}
 
 

@@ -22,7 +22,7 @@ class Filter:
         """Whether the filter changes only frames that show a face."""
         return all(layer.needs_face for layer in self.layers)
 
-    def scaled(self, strength: float) -> "Filter":
+    def scaled(self, strength: float) -> Filter:
         """Return the filter scaled by a positive ``strength``. Glasses are unchanged."""
         return replace(self, layers=tuple(layer.scaled(strength) for layer in self.layers))
 

@@ -1,7 +1,5 @@
 """Paint: a surface with absolute colours. The colours of other surfaces are relative to the skin."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 import numpy as np

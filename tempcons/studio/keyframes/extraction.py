@@ -36,7 +36,7 @@ class PaintFilm(NamedTuple):
     colour: np.ndarray  # the intensity that the paint adds, 0 or more
 
     @classmethod
-    def of_layer(cls, layer: np.ndarray) -> "PaintFilm":
+    def of_layer(cls, layer: np.ndarray) -> PaintFilm:
         """Convert an RGBA layer (H, W, 4) with premultiplied alpha."""
         return cls(np.repeat(1 - layer[..., 3:] / 255, 3, axis=2), np.ascontiguousarray(layer[..., :3]))
 

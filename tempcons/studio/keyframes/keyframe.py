@@ -108,7 +108,7 @@ class Keyframe:
         scale = self.head.pose.scale / self.face.view.step
         return measure_likeness(patch.picture, patch.frame, patch.view.local(self.head.points), scale)
 
-    def left_out(self, others: list["Keyframe"]) -> list[str]:
+    def left_out(self, others: list[Keyframe]) -> list[str]:
         """Describe the edits that are neither on this person nor on those of ``others``, largest first."""
         parts = self.separation
         background = parts.background & parts.changed

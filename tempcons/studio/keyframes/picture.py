@@ -32,7 +32,7 @@ class Picture:
     opaque: np.ndarray | None = None  # (H, W) bool: the part of a painted frame that wasn't cut away; None for all
 
     @classmethod
-    def read(cls, path: Path, profile: bytes | None) -> "Picture":
+    def read(cls, path: Path, profile: bytes | None) -> Picture:
         """Read a picture into the colours of an ICC profile, or sRGB; raise InputError if it isn't an image.
 
         A picture without a profile is taken to have the values of its frame. A cut-out is read as a layer, because
@@ -49,7 +49,7 @@ class Picture:
         layer = cls(path, cv2.cvtColor(pixels, cv2.COLOR_RGBA2mRGBA))
         return layer if (pixels[..., 3] < OPAQUE).mean() >= MIN_TRANSPARENT_FRACTION else layer.as_cutout()
 
-    def as_cutout(self) -> "Picture":
+    def as_cutout(self) -> Picture:
         """Take a layer for a painted frame of which a part is cut away."""
         colours = np.ascontiguousarray(cv2.cvtColor(self.pixels, cv2.COLOR_mRGBA2RGBA)[..., :3])
         return Picture(self.path, colours, self.pixels[..., 3] >= OPAQUE)

@@ -1,7 +1,5 @@
 """The editor of ``edit=words``. It can be imported without PyTorch."""
 
-from __future__ import annotations
-
 import unicodedata
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -29,7 +29,7 @@ class Request(EditRequest):
 
     filter: str = ""  # the ready-made filter or the effect that shows it, if there is one
     text: str = field(default="", compare=False)  # a phrase that asks for only this edit
-    negated: "Request | None" = field(default=None, compare=False)  # for "no glasses", the request for glasses
+    negated: Request | None = field(default=None, compare=False)  # for "no glasses", the request for glasses
 
     @property
     def retouches(self) -> tuple[Retouch, ...]:

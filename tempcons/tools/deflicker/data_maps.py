@@ -136,7 +136,7 @@ class MapClip:
     coding: ValueRange | FalseColours
 
     @classmethod
-    def find(cls, edit: Clip, original: Clip | None) -> "MapClip | None":
+    def find(cls, edit: Clip, original: Clip | None) -> MapClip | None:
         """Return None for an edit that the solver can read as it is."""
         if edit.has_alpha or (original and shows_original(edit.frames.take(0), original.frames.take(0))):
             return None

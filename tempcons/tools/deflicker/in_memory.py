@@ -37,7 +37,7 @@ class ArrayVideo:
     false_colours: FalseColours | None = None
 
     @classmethod
-    def of(cls, video: Any, name: str) -> "ArrayVideo":
+    def of(cls, video: Any, name: str) -> ArrayVideo:
         """Take an array, a tensor or a list of frames. The range of floats is inferred from their values.
 
         Raises:
@@ -63,7 +63,7 @@ class ArrayVideo:
         values = values if values.shape[3] in CHANNELS else values.transpose(0, 2, 3, 1)
         return cls(values, shape, _value_range(values.dtype, low, high))
 
-    def decoded(self) -> "ArrayVideo":
+    def decoded(self) -> ArrayVideo:
         """Return a data map so that it is read as grey levels (:mod:`.data_maps`), and any other video as it is."""
         if self.values.dtype != np.uint8 and (scale := find_value_range(self.values)):
             return replace(self, scale=scale)

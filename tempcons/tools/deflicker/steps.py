@@ -51,7 +51,7 @@ class Stored:
         write_frames(folder / "frames.npy", shape, (picture[None] for picture in pictures))
 
     @classmethod
-    def open(cls, folder: Path, has_alpha: bool) -> "Stored":
+    def open(cls, folder: Path, has_alpha: bool) -> Stored:
         """Open what :meth:`write` wrote."""
         return cls(Frames.open(folder / "frames.npy"), has_alpha)
 

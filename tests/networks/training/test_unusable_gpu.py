@@ -52,8 +52,8 @@ def machine(tmp_path, monkeypatch) -> Callable[..., None]:
     ("cuda", "answer", "ending"),
     [
         ("13.2", "550.54.14, 8.6", "a newer one may; to use the GPU, run: make setup TORCH=cu126"),
-        (None, "580.65.06, 8.9\n580.65.06, 8.9", "built without CUDA; to use the GPU, run: make setup TORCH=cu130"),
-        (None, "580.65.06, 6.1\n580.65.06, 12.0", "run: make setup TORCH=cu130"),
+        (None, "580.65.06, 8.9\n580.65.06, 8.9", "built without CUDA; to use the GPU, run: make setup TORCH=cu132"),
+        (None, "580.65.06, 6.1\n580.65.06, 12.0", "run: make setup TORCH=cu132"),
         (None, "580.65.06, 6.1", "run: make setup TORCH=cu126"),
         (None, "535.104.05, 7.5", "run: make setup TORCH=cu126"),
         ("13.2", "570.133.07, 12.0", "update NVIDIA's driver from 570 to 580 or later"),
@@ -106,15 +106,15 @@ def test_the_command_suits_the_environment(tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("answer", "vendor", "has_slurm", "build"),
     [
-        ("580.65.06, 8.9", "0x10de", False, "cu130"),
+        ("580.65.06, 8.9", "0x10de", False, "cu132"),
         ("580.65.06, 6.1", "0x10de", False, "cu126"),
-        ("580.65.06, 6.1\n580.65.06, 12.0", "0x10de", False, "cu130"),
-        ("580.65.06, 12.0\n580.65.06, 6.1", "0x10de", False, "cu130"),
+        ("580.65.06, 6.1\n580.65.06, 12.0", "0x10de", False, "cu132"),
+        ("580.65.06, 12.0\n580.65.06, 6.1", "0x10de", False, "cu132"),
         ("550.54.14, 8.6", "0x10de", True, "cu126"),
         ("515.65.01, 7.0", "0x10de", False, "cpu"),
-        (MISMATCH, "0x10de", False, "cu130"),
+        (MISMATCH, "0x10de", False, "cu132"),
         (None, "0x8086", False, "cpu"),
-        (None, "0x8086", True, "cu130"),
+        (None, "0x8086", True, "cu132"),
     ],
 )
 def test_a_new_environment_gets_the_machines_build(machine, tmp_path, monkeypatch, answer, vendor, has_slurm, build):

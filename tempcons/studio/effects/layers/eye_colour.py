@@ -1,7 +1,5 @@
 """Eye colour: the irises get another pigment, and keep their pupils and glints. Lengths are in eye distances."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 import cv2

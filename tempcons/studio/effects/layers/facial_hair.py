@@ -1,7 +1,5 @@
 """Facial hair: a surface whose strands take the colour of the person's hair and brows, or a given one."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 import cv2

@@ -6,8 +6,6 @@ The constants were set by inspecting the sheets of ``experiments.benchmarks.filt
 "Higher" say what goes wrong if one is moved.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import ClassVar

@@ -3,8 +3,6 @@
 A colour model of this person's hair corrects the head parser's coarse mask.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cache

@@ -3,8 +3,6 @@
 The mesh locates the lips roughly, and the frame's colours refine their edge. Lengths are in eye distances.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 
 import cv2

@@ -4,8 +4,6 @@ The generator renders a good scalp, but leaves a halo and tufts where the hair s
 This layer fills them from the surrounding background and skin. Lengths are in eye distances.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """A tan, or another skin tone, on the face, ears and neck alike. Lengths are in eye distances."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from typing import ClassVar
 

@@ -7,8 +7,6 @@ Sources: Hertzmann et al., "Image Analogies", 2001; Texler et al., "Interactive 
 Patch-Based Training", 2020.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import chain, pairwise

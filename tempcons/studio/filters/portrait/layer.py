@@ -1,7 +1,5 @@
 """Render the sprites of edited keyframes. Every frame is matched to them directly, so nothing drifts."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Self

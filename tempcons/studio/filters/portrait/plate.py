@@ -1,7 +1,5 @@
 """A clean plate: the background without the person, which shows where an edit takes something away."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 

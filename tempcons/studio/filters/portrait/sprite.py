@@ -3,8 +3,6 @@
 The terms "film" and "field" are explained in :mod:`tempcons.compositing.keyframe_flow`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from functools import cache, cached_property
 
