@@ -56,7 +56,7 @@ def training_batch(sources: Sources, with_headwear: np.ndarray, step: int) -> li
     indices = [random.choice(with_headwear), *random.integers(len(sources.portraits.images), size=BATCH - FRAMES - 1)]
     samples = [portrait_sample(sources, index, random) for index in indices]
     samples += [
-        frame_sample(sources, index, random) for index in random.integers(len(sources.frames.images), size=FRAMES)
+        frame_sample(sources, int(index), random) for index in random.integers(len(sources.frames.images), size=FRAMES)
     ]
     return to_batch([replace(sample, image=augment_lighting(sample.image, random)) for sample in samples])
 

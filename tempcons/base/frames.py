@@ -276,8 +276,10 @@ def pack(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.ndarr
     with av.open(str(path), "w", format="nut") as container:
         container.metadata["title"] = "x".join(map(str, shape))
         stream = container.add_stream("utvideo", rate=PACKED_RATE, options={"pred": "median"})
-        stream.height, stream.width = shape[1:]
-        stream.pix_fmt, stream.thread_type = "gbrp", "AUTO"
+        context = stream.codec_context
+        context.height, context.width = shape[1:]
+        context.pix_fmt = "gbrp"
+        context.thread_type = "AUTO"
 
         def write(frames: np.ndarray) -> None:
             for pixels in frames:

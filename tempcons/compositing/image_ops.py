@@ -94,5 +94,6 @@ def grown(mask: np.ndarray, radius: float) -> np.ndarray:
 
 def connected_to(mask: np.ndarray, seeds: np.ndarray) -> np.ndarray:
     """Return the connected components of a bool mask (H, W) that contain any of the seeds."""
+    labels: np.ndarray
     count, labels = cv2.connectedComponents(mask.view(np.uint8))
     return (np.bincount(labels[seeds & mask], minlength=count) > 0)[labels]

@@ -13,7 +13,7 @@ from tempcons.base.frames import Frames
 from tempcons.consistency.additions.patches import is_centre_step
 from tempcons.consistency.edited_video import AnchorWindow, EditedVideo
 from tempcons.consistency.monitoring.validation import ValidationPairs
-from tempcons.networks.training.processes import collate_by_value
+from tempcons.networks.training.processes import WORKER_START_METHOD, collate_by_value
 
 Batch = dict[str, Tensor]
 Pair = tuple[int, int]
@@ -106,6 +106,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
             sampler=sampler,
             num_workers=self.workers,
             collate_fn=collate_by_value if self.workers else None,
+            multiprocessing_context=WORKER_START_METHOD if self.workers else None,
             pin_memory=self.trainer is not None and self.trainer.strategy.root_device.type == "cuda",
             persistent_workers=self.workers > 0,
         )

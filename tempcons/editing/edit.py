@@ -108,11 +108,12 @@ def _mapper_levels(config: EditConfig, edits: Sequence[Edit], generator: ImageGe
 def _render_unedited(generator: ImageGenerator, codes: Tensor, indices: np.ndarray, context: Context) -> Rendering:
     """Render the frames at ``indices`` (T,), each only once."""
     rendered, positions = np.unique(indices, return_inverse=True)
+    distinct = codes[rendered.tolist()]
 
     def make(folder: Path) -> None:
-        render_frames(generator, codes[rendered], folder / "frames.npy", context.family.device)
+        render_frames(generator, distinct, folder / "frames.npy", context.family.device)
 
-    depends = {"generator": generator, "codes": codes[rendered], **context.family.cache_key("generator")}
+    depends = {"generator": generator, "codes": distinct, **context.family.cache_key("generator")}
     folder = context.cache.get("unedited", depends, make)
     frames = Frames.open(folder / "frames.npy", positions)
     return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)

@@ -21,7 +21,7 @@ class _Graph:
     """A TFLite graph that is built operator by operator; values are indices of tensors (1, H, W, C)."""
 
     def __init__(self) -> None:
-        self.graph = schema.SubGraphT(tensors=[], operators=[])
+        self.graph: Any = schema.SubGraphT(tensors=[], operators=[])  # the schema declares every field as optional
         self.buffers = [schema.BufferT()]
         self.codes: list[int] = []
 
@@ -40,17 +40,19 @@ class _Graph:
         if code not in self.codes:
             self.codes.append(code)
         indices = [one if isinstance(one, int) else self.tensor(list(one.shape), one) for one in inputs]
-        operator = schema.OperatorT(self.codes.index(code), indices, [self.tensor(shape)])
+        output = self.tensor(shape)
+        operator = schema.OperatorT(self.codes.index(code), indices, [output])
         if options is not None:
             operator.builtinOptionsType = getattr(Options, type(options).__name__.removesuffix("T"))
             operator.builtinOptions = options
         self.graph.operators.append(operator)
-        return operator.outputs[0]
+        return output
 
     def conv(self, x: int, weight: np.ndarray, bias: np.ndarray, activation: int = 0, stride: int = 1) -> int:
         """A convolution with PyTorch's weights (out, in, k, k); with one input channel, a depthwise one."""
         side = self.shape(x)[1] // stride
         values = {"strideW": stride, "strideH": stride, "fusedActivationFunction": activation}
+        options: schema.DepthwiseConv2DOptionsT | schema.Conv2DOptionsT
         if weight.shape[1] == 1:
             code = Operator.DEPTHWISE_CONV_2D
             order = (1, 2, 3, 0)

@@ -8,6 +8,7 @@ Source: Zhang et al., "The Unreasonable Effectiveness of Deep Features as a Perc
 
 from collections.abc import Mapping
 from importlib.metadata import distribution
+from pathlib import Path
 
 import torch
 import torch.nn.functional as F
@@ -15,6 +16,7 @@ from torch import Tensor, nn
 
 from tempcons.base.constants import constant
 from tempcons.errors import check_images, check_range, check_shape
+from tempcons.networks.weights.pickles import read_pickle
 
 Features = tuple[Tensor, ...]
 
@@ -66,7 +68,7 @@ class FeatureDistance(nn.Module):
         self.trunk.to(memory_format=torch.channels_last)
         # Read from the package's folder, as importing it takes seconds.
         file = distribution("lpips").locate_file("lpips/weights/v0.1/alex.pth")
-        weights = torch.load(str(file), map_location="cpu", weights_only=True)
+        weights = read_pickle(Path(str(file)))
         # Square roots, as the features' differences are squared.
         scales = [weights[f"lin{layer}.model.1.weight"].sqrt() for layer in range(len(LAYERS))]
         self.channel_scales = nn.ParameterList(scales)

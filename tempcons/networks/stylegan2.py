@@ -204,7 +204,8 @@ class Generator(FaceGenerator):
         return [parameter for layer in layers for parameter in layer.parameters()]
 
     def row_styles(self) -> list[EqualLinear]:
-        return [layer.conv.modulation for layer in [*self.convolutions(), self.to_rgbs[-1]]]
+        layers: list[Any] = [*self.convolutions(), self.to_rgbs[-1]]
+        return [layer.conv.modulation for layer in layers]
 
     def style_space(self, with_rgb: bool) -> list[EqualLinear]:
         """Return, for each resolution, the affine layers of its convolutions and then of its RGB output."""

@@ -112,7 +112,7 @@ def _select_frames(codes: Tensor, clip: Clip | None, config: ClipConfig, path: P
         if len(ids) < 2:
             finding = f"clip.start, clip.end and clip.stride leave {len(ids)} of {len(codes)} codes"
             raise ConfigError("codes", finding, "select two frames or more")
-        return codes[ids], ids
+        return codes[ids.tolist()], ids
     if len(codes) == len(clip.frames):
         return codes, clip.frame_ids
     if len(codes) != count_frames(config):

@@ -15,6 +15,7 @@ from av.subtitles.stream import SubtitleStream
 
 from tempcons.video.location import has_position, is_location_tag, log_left_out
 from tempcons.video.read import open_video
+from tempcons.video.tracks import tag_text
 
 log = logging.getLogger(__name__)
 
@@ -46,14 +47,14 @@ class Part:
 def container_metadata(source: InputContainer, part: Part) -> dict[str, str]:
     """Return the tags to copy, such as title and date. Matroska's upper-case names are converted to lower case."""
     tags = {name.lower() if name.isupper() else name: value for name, value in source.metadata.items()}
-    return _without_location({name: value for name, value in tags.items() if name not in FILE_FORMAT_TAGS}, part)
+    return _copied_tags({name: value for name, value in tags.items() if name not in FILE_FORMAT_TAGS}, part)
 
 
-def _without_location(tags: dict[str, str], part: Part) -> dict[str, str]:
+def _copied_tags(tags: dict[str, str], part: Part) -> dict[str, str]:
     kept = {name: value for name, value in tags.items() if part.with_location or not is_location_tag(name, value)}
     if len(kept) < len(tags):
         log_left_out("the GPS position", part.source)
-    return kept
+    return {tag_text(name): tag_text(value) for name, value in kept.items()}
 
 
 def copy_track_metadata(track: av.stream.Stream, output: av.stream.Stream, part: Part) -> None:
@@ -61,7 +62,7 @@ def copy_track_metadata(track: av.stream.Stream, output: av.stream.Stream, part:
     tags = {name: track.metadata[name] for name in TRACK_TAGS if name in track.metadata}
     if output.container.format.name == "mov" and "language" in tags:
         tags["language"] = MOV_LANGUAGE_CODES.get(tags["language"], tags["language"])
-    output.metadata.update(_without_location(tags, part))
+    output.metadata.update(_copied_tags(tags, part))
 
 
 def clipped_chapters(source: InputContainer, part: Part) -> list[Any]:
@@ -71,7 +72,7 @@ def clipped_chapters(source: InputContainer, part: Part) -> list[Any]:
         tick_s = float(chapter["time_base"] or 1)
         if span := part.clip(chapter["start"] * tick_s, chapter["end"] * tick_s):
             times = {"start": round(span[0] / tick_s), "end": round(span[1] / tick_s)}
-            chapters.append({**chapter, **times, "metadata": _without_location(chapter["metadata"], part)})
+            chapters.append({**chapter, **times, "metadata": _copied_tags(chapter["metadata"], part)})
     return chapters
 
 
@@ -84,7 +85,7 @@ def check_subtitles(source: InputContainer, path: Path) -> None:
 
 
 def _is_text(track: SubtitleStream) -> bool:
-    return track.codec_context is not None and track.codec.text_sub
+    return track.codec_context is not None and track.codec_context.codec.text_sub
 
 
 def subtitle_packets(container: OutputContainer, source: InputContainer, part: Part) -> Iterator[av.Packet]:
@@ -101,8 +102,8 @@ def subtitle_packets(container: OutputContainer, source: InputContainer, part: P
         start_s = float(packet.pts * packet.time_base) - origin_s
         span = part.clip(start_s, start_s + float((packet.duration or 0) * packet.time_base))
         with suppress(av.FFmpegError):  # skip a damaged packet
-            if span and (text := _convert_subtitle(output[packet.stream.index], packet)):
-                text.stream = output[packet.stream.index]
+            if span and (text := _convert_subtitle(packet, tracks[packet.stream_index], output[packet.stream_index])):
+                text.stream = output[packet.stream_index]
                 text.time_base = Fraction(1, 1000)
                 text.pts = text.dts = round(1000 * span[0])
                 text.duration = round(1000 * (span[1] - span[0]))
@@ -113,14 +114,14 @@ def _tracks_with_position(source: Path) -> set[int]:
     """Return the indices of the text tracks that give a position at any time, as those of drones and dashcams do."""
     with open_video(source) as video:
         packets = video.demux(*filter(_is_text, video.streams.subtitles))
-        return {packet.stream.index for packet in packets if packet.size and has_position(bytes(packet))}
+        return {packet.stream_index for packet in packets if packet.size and has_position(bytes(packet))}
 
 
-def _convert_subtitle(output: SubtitleStream, packet: av.Packet) -> av.Packet | None:
+def _convert_subtitle(packet: av.Packet, track: SubtitleStream, output: SubtitleStream) -> av.Packet | None:
     """Convert a subtitle packet to the output track's codec; return None if it has no text."""
-    if packet.stream.codec.name == output.codec.name:
+    if track.codec_context.codec.name == output.codec_context.codec.name:
         return packet  # re-encoding would lose the end of a text style
-    subtitle = packet.stream.codec_context.decode2(packet)
+    subtitle = track.codec_context.decode2(packet)
     return output.codec_context.encode_subtitle(subtitle) if subtitle else None
 
 

@@ -58,12 +58,12 @@ def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings
     stream = container.add_stream(codec, rate=rate)
     assert isinstance(stream, VideoStream)
     is_subsampled = pixel_format.startswith("yuv420p")
-    stream.height, stream.width = (max(2, side - side % 2) if is_subsampled else side for side in shape[:2])
+    context = stream.codec_context
+    context.height, context.width = (max(2, side - side % 2) if is_subsampled else side for side in shape[:2])
     if settings.timecode:
         stream.metadata["timecode"] = settings.timecode
-    stream.pix_fmt = pixel_format
-    stream.options = {**options}
-    context = stream.codec_context
+    context.pix_fmt = pixel_format
+    context.options = {**options}
     context.thread_type = "AUTO"  # frame threading; slice threads would wait for each other
     context.thread_count = cv2.getNumberOfCPUs()  # x264 would start half as many again, which compete with the edit's
     is_constant_rate = settings.timestamps_s is None and not settings.delay_s
@@ -130,10 +130,12 @@ def _to_av_frame(pixels: np.ndarray, stream: VideoStream) -> av.VideoFrame:
     """Convert RGB pixels to the size and pixel format of a stream."""
     rgb_format = RGB_FORMATS[pixels.shape[2], pixels.itemsize]
     context = stream.codec_context
-    frame = av.VideoFrame.from_ndarray(np.ascontiguousarray(pixels[: stream.height, : stream.width]), format=rgb_format)
-    if str(stream.pix_fmt).startswith("yuv"):
+    frame = av.VideoFrame.from_ndarray(
+        np.ascontiguousarray(pixels[: context.height, : context.width]), format=rgb_format
+    )
+    if str(context.pix_fmt).startswith("yuv"):
         colour = {"dst_colorspace": context.colorspace, "dst_color_range": context.color_range}
-        frame = frame.reformat(format=stream.pix_fmt, interpolation=ACCURATE, **colour)  # type: ignore[arg-type]
+        frame = frame.reformat(format=context.pix_fmt, interpolation=ACCURATE, **colour)  # type: ignore[arg-type]
     # PNG and ProRes store these with each frame.
     frame.color_primaries = context.color_primaries
     frame.color_trc = context.color_trc

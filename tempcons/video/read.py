@@ -69,7 +69,7 @@ def open_video(path: Path) -> InputContainer:
         if track.codec_context is None:
             remedy = "export it as H.264, HEVC or ProRes"
             raise InputError("clip", f"{path} is in a video codec that FFmpeg can't decode", remedy)
-        check_frame_size(path, track.height, track.width)
+        check_frame_size(path, track.codec_context.height, track.codec_context.width)
     except InputError:
         container.close()
         raise
@@ -78,20 +78,13 @@ def open_video(path: Path) -> InputContainer:
 
 def _open_container(path: Path) -> InputContainer:
     """Open a file with a pixel limit if its codec allows. ``av.open`` decodes a frame, which could take a gigabyte."""
-
-    def open_with(options: dict[str, str]) -> InputContainer:
-        file = str(path.absolute())  # FFmpeg would parse the "c" of "c:d.mp4" as a protocol
-        try:
-            return av.open(file, options=options)
-        except UnicodeDecodeError:  # older programs write their tags in Latin-1
-            return av.open(file, options=options, metadata_encoding="latin-1")
-
+    file = str(path.absolute())  # FFmpeg would parse the "c" of "c:d.mp4" as a protocol
     with suppress(av.FFmpegError):
-        container = open_with({"max_pixels": str(MAX_FRAME_PIXELS * 9 // 8)})  # decoders pad their frames
-        if all(track.codec_context is None or track.width for track in container.streams.video):
+        container = av.open(file, options={"max_pixels": str(MAX_FRAME_PIXELS * 9 // 8)})  # decoders pad their frames
+        if all(track.codec_context is None or track.codec_context.width for track in container.streams.video):
             return container
         container.close()
-    return open_with({})  # some decoders don't report the size that they reject
+    return av.open(file)  # some decoders don't report the size that they reject
 
 
 def probe(path: Path, last: int | None = None) -> VideoInfo:
@@ -124,7 +117,8 @@ def _probe_video(path: Path, last: int | None) -> VideoInfo:
         ticks, frame, sizes, is_joined = scan(container, path, last)
         if set(ticks) != {None} and (frame.interlaced_frame or None in ticks):
             ticks = _decode_times(path, last)
-        nominal = stream.average_rate or stream.guessed_rate or Fraction(25)
+        rate = stream.average_rate or stream.guessed_rate or Fraction(25)
+        nominal = Fraction(rate.numerator, rate.denominator)
         known = [tick for tick in ticks if tick is not None]
         joins_s: tuple[float, ...] = ()
         if len(known) == len(ticks):
@@ -138,9 +132,10 @@ def _probe_video(path: Path, last: int | None) -> VideoInfo:
         has_unique_pts = len(set(known)) == len(ticks) and container.format.name != "avi" and not is_joined
         fps = mean_rate(times, nominal)
         orientation = display_orientation(frame)
+        codec = stream.codec_context.codec
         # The alpha values of raw video, as screen recorders write it, are meaningless.
-        has_alpha = stream.codec.name != "rawvideo" and any(component.is_alpha for component in frame.format.components)
-        pixel_aspect = stream.sample_aspect_ratio or 1  # width over height
+        has_alpha = codec.name != "rawvideo" and any(component.is_alpha for component in frame.format.components)
+        pixel_aspect = float(stream.sample_aspect_ratio or 1)  # width over height
         crop = clean_aperture(stream)
         largest = max(sizes, key=lambda size: (math.prod(size), sizes[size]))
         height, width = largest if crop is None else (crop.height, crop.width)
@@ -159,7 +154,7 @@ def _probe_video(path: Path, last: int | None) -> VideoInfo:
             has_audio=bool(container.streams.audio),
             colour=detect_colour(retag(frame)),
             depth=max(8, *(component.bits for component in frame.format.components)),
-            codec=stream.codec.canonical_name,
+            codec=codec.canonical_name,
             timecode=start_timecode(container),
             stereo_mode=stereo_mode(frame),
             is_spherical=side_data(frame, Type.SPHERICAL) is not None,
@@ -174,7 +169,7 @@ def _decode_times(path: Path, last: int | None) -> Ticks:
     ticks: Ticks = []
     with open_video(path) as container:
         stream = video_track(container)
-        stream.thread_type = "AUTO"
+        stream.codec_context.thread_type = "AUTO"
         try:
             ticks.extend(frame.pts for frame in container.decode(stream))
         except av.FFmpegError as error:

@@ -61,10 +61,11 @@ def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks
                 decoding_time = packet.dts or 0
             if first is None:
                 first = next(iter(stream.decode(packet)), None)
-            elif not stream.codec.intra_only and (packet.is_keyframe or not packet.size):
+            elif not stream.codec_context.codec.intra_only and (packet.is_keyframe or not packet.size):
                 with suppress(av.FFmpegError):
                     sizes.update((frame.height, frame.width) for frame in stream.decode(packet))
-            check_frame_size(path, stream.height, stream.width)  # the decoder's current size, which can change
+            decoder = stream.codec_context
+            check_frame_size(path, decoder.height, decoder.width)  # its current size, which can change
     except av.FFmpegError as error:
         finding = f"{path} is damaged or cut short after {len(shown_ticks)} frames"
         raise UnreadableFileError("clip", finding, "copy or download it again") from error

@@ -93,7 +93,7 @@ def sound_packets(
         ticks = round(origin_s / packet.time_base)
         packet.dts = (packet.pts if packet.dts is None else packet.dts) - ticks
         packet.pts -= ticks
-        index = packet.stream.index
+        index = packet.stream_index
         if tracks[index] == "copy":
             if packet.dts > last_times.get(index, packet.dts - 1):  # recorded calls repeat times, which muxers reject
                 last_times[index] = packet.dts
@@ -115,7 +115,7 @@ def _in_one_time(packets: Iterator[av.Packet], joins_s: Sequence[float]) -> Iter
     for packet in packets:
         if packet.pts is None or packet.size == 0:
             continue
-        index = packet.stream.index
+        index = packet.stream_index
         time_s = float(packet.pts * packet.time_base)
         if last_s.get(index, time_s) - time_s > MAX_BACKWARD_JUMP_S and recordings[index] < len(joins_s):
             recordings[index] += 1
@@ -154,7 +154,7 @@ def _reencode(
     with its coarse time base, and in recorded calls, several packets can have the same time.
     """
     for frame in frames:
-        if frame.pts is not None and frame.time_base is not None:
+        if frame.pts is not None and frame.time_base:
             start = round(frame.pts * frame.time_base * frame.sample_rate)
             frame.pts = max(start, last_times.get(index, start))
             if frame.pts - start > MAX_DELAY_S * frame.sample_rate:
@@ -168,13 +168,13 @@ def _add_audio_track(container: OutputContainer, track: AudioStream, transfer: T
     """Add an output track for an audio track, with the same language and name."""
     if transfer == "copy":
         output = container.add_stream_from_template(track)
-        if track.layout.name.endswith("channels"):  # some containers store no channel layout
-            output.codec_context.layout = f"{track.channels}c"
+        if track.codec_context.layout.name.endswith("channels"):  # some containers store no channel layout
+            output.codec_context.layout = f"{track.codec_context.channels}c"
     else:
         is_webm = container.format.name == "webm"
-        rate = 48_000 if is_webm or track.rate not in AAC_RATES else track.rate
+        rate = 48_000 if is_webm or track.codec_context.rate not in AAC_RATES else track.codec_context.rate
         output = container.add_stream("libopus" if is_webm else "aac", rate=rate)
-        output.codec_context.layout = LAYOUTS.get(track.channels, "stereo")
+        output.codec_context.layout = LAYOUTS.get(track.codec_context.channels, "stereo")
         output.codec_context.bit_rate = BIT_RATE_PER_CHANNEL * output.codec_context.channels
     copy_track_metadata(track, output, part)
     output.disposition = track.disposition

@@ -12,8 +12,9 @@ TIMECODE = re.compile(r"(\d+):(\d\d):(\d\d)([:;.])(\d+)")  # a last separator ot
 
 def start_timecode(container: InputContainer) -> str | None:
     """Return the timecode of a video's first frame, such as "10:00:00;00", or None if it has none."""
-    for owner in (video_track(container), container, *container.streams):
-        for name, value in owner.metadata.items():
+    of_tracks = [track.metadata for track in container.streams]
+    for tags in (video_track(container).metadata, container.metadata, *of_tracks):
+        for name, value in tags.items():
             if name.lower() == "timecode" and TIMECODE.fullmatch(value):
                 return value
     return None

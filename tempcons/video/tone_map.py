@@ -52,12 +52,14 @@ def tone_map(signal: np.ndarray, transfer: int, primaries: int, deep: bool = Fal
 def to_signal(pixels: np.ndarray, colour: Colour) -> np.ndarray:
     """Undo :func:`tone_map`: map (H, W, 3) uint8 to the float32 RGB, from 0 to 1, of an HDR or wide-gamut video."""
     levels = np.linspace(0, 1, 256, dtype=np.float32) ** DISPLAY_GAMMA
-    light = levels.take(pixels)
+    light: np.ndarray = levels.take(pixels)
     if colour.is_hdr:
         original = np.linspace(0, PEAK / REFERENCE_WHITE, 4096)
         gains = 1 / _highlight_gain(np.interp(levels, original * _highlight_gain(original), original))
-        light *= gains.astype(np.float32)[np.maximum.reduce(cv2.split(pixels))[..., None]]
-    light = cv2.transform(light, np.linalg.inv(TO_BT709.get(colour.primaries, BT2020_TO_BT709))).clip(0, None)
+        brightest: np.ndarray = np.maximum.reduce(cv2.split(pixels))
+        light *= gains.astype(np.float32)[brightest[..., None]]
+    light = cv2.transform(light, np.linalg.inv(TO_BT709.get(colour.primaries, BT2020_TO_BT709)))
+    light = light.clip(0, None)
     if not colour.is_hdr:
         return light ** (1 / GAMMAS.get(colour.transfer, DISPLAY_GAMMA))
     if colour.transfer == ColorTrc.SMPTE2084:

@@ -44,13 +44,13 @@ def decode_track(container: InputContainer, from_keyframe: bool = False) -> Iter
         from_keyframe: skip all that is coded or displayed before the next keyframe; after a seek it lacks references.
     """
     track = video_track(container)
-    track.thread_type = "AUTO"
+    track.codec_context.thread_type = "AUTO"
     retag = colour_tagger(track)
     packets: Iterator[av.Packet] = container.demux(track)
     if from_keyframe:
         packets = _from_timed_keyframe(packets, container.format.name)
     if needs_alpha_decoder(track):
-        decoder = av.Codec(ALPHA_DECODERS[track.codec.canonical_name]).create("video")
+        decoder = av.Codec(ALPHA_DECODERS[track.codec_context.codec.canonical_name]).create("video")
         frames = (frame for packet in packets for frame in decoder.decode(packet if packet.size else None))
     else:
         frames = (frame for packet in packets for frame in track.decode(packet))
@@ -63,7 +63,7 @@ def colour_tagger(track: VideoStream) -> Callable[[av.VideoFrame], av.VideoFrame
     VP8 can't state either, so its decoders report BT.601 in video range. Browsers record BT.709 in full range with it.
     """
     context = track.codec_context
-    is_vp8 = track.codec.canonical_name == "vp8"
+    is_vp8 = track.codec_context.codec.canonical_name == "vp8"
     space = context.colorspace
     colour_range = context.color_range
 
@@ -89,14 +89,14 @@ def _from_timed_keyframe(packets: Iterator[av.Packet], container_format: str) ->
 
 def needs_alpha_decoder(track: VideoStream) -> bool:
     """Whether the track has alpha that FFmpeg's default decoder would drop."""
-    return track.codec.canonical_name in ALPHA_DECODERS and track.metadata.get("alpha_mode") == "1"
+    return track.codec_context.codec.canonical_name in ALPHA_DECODERS and track.metadata.get("alpha_mode") == "1"
 
 
 def check_video_tracks(container: InputContainer, path: Path) -> None:
     """If there are several video tracks, warn and name the one that is edited."""
     tracks = container.streams.video
     names = {
-        track.index: f"{number} ({track.metadata['title']})" if "title" in track.metadata else str(number)
+        track.index: f"{number} ({tag_text(track.metadata['title'])})" if "title" in track.metadata else str(number)
         for number, track in enumerate(tracks)
         if not track.disposition & Disposition.attached_pic
     }
@@ -123,6 +123,15 @@ def clean_aperture(track: VideoStream) -> Crop | None:
     if not marker:
         return None
     width, height, right, down = (a / b for a, b in struct.iter_unpack(">2i", values[:32]))
-    left = (track.width - width) / 2 + right
-    top = (track.height - height) / 2 + down
+    left = (track.codec_context.width - width) / 2 + right
+    top = (track.codec_context.height - height) / 2 + down
     return Crop(round(left), round(top), round(width), round(height))
+
+
+def tag_text(value: str) -> str:
+    """Return a tag's text. Older programs write Latin-1, whose bytes PyAV hands on as surrogates."""
+    data = value.encode(errors="surrogateescape")
+    try:
+        return data.decode()
+    except UnicodeDecodeError:
+        return data.decode("latin-1")

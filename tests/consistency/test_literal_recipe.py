@@ -3,11 +3,11 @@
 from dataclasses import replace
 from types import SimpleNamespace
 
-import lpips
 import pytest
 import torch
 import torch.nn.functional as F
-from tiny import SIZE, random_alexnet, sample_codes, tiny_edited, tiny_lpips
+from oracle_lpips import their_lpips
+from tiny import SIZE, sample_codes, tiny_edited, tiny_lpips
 from torch import Tensor
 
 from tempcons import compose
@@ -31,15 +31,6 @@ class ColourFlow:
 
     def pair(self, a: Tensor, b: Tensor) -> tuple[Tensor, Tensor]:
         return 0.4 * a[:, :2], -0.3 * b[:, :2]
-
-
-def their_lpips(spatial: bool) -> lpips.LPIPS:
-    network = lpips.LPIPS(net="alex", pnet_rand=True, verbose=False, spatial=spatial)
-    weights = random_alexnet()
-    network.net.load_state_dict(
-        {name: weights[f"features.{name.partition('.')[2]}"] for name in network.net.state_dict()}
-    )
-    return network
 
 
 def warp(image: Tensor, flow: Tensor) -> tuple[Tensor, Tensor]:

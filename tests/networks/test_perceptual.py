@@ -1,10 +1,10 @@
 """LPIPS: equal to the package's, its map, cached features, and what is refused."""
 
-import lpips
 import pytest
 import torch
 import torch.nn.functional as F
-from tiny import gradient, random_alexnet, tiny_lpips
+from oracle_lpips import their_lpips
+from tiny import gradient, tiny_lpips
 
 from tempcons.networks.perceptual import FeatureDistance
 
@@ -26,9 +26,7 @@ def spatial(distance: FeatureDistance, x: torch.Tensor, y: torch.Tensor) -> torc
 
 @pytest.mark.filterwarnings("ignore::UserWarning")
 def test_equals_the_package(distance):
-    theirs = lpips.LPIPS(net="alex", pnet_rand=True, verbose=False, spatial=True)
-    keys = {key: "features." + key.split(".", 1)[1] for key in theirs.net.state_dict()}
-    theirs.net.load_state_dict({key: random_alexnet()[name] for key, name in keys.items()})
+    theirs = their_lpips(spatial=True)
     x = images(0)
     y = images(1)
     with torch.no_grad():

@@ -139,11 +139,12 @@ def test_bitmap_subtitles_are_reported(tmp_path, caplog) -> None:
 
 
 def test_latin_1_title_is_kept(tmp_path) -> None:
-    with av.open(str(tmp_path / "a.avi"), "w", metadata_encoding="latin-1") as container:
-        container.metadata["title"] = "Gespräch"
+    with av.open(str(tmp_path / "a.avi"), "w") as container:
+        container.metadata["title"] = "Gespräch".encode("latin-1").decode(errors="surrogateescape")
         stream = container.add_stream("mpeg4", rate=25, width=64, height=48)
         container.mux([*stream.encode(av.VideoFrame.from_ndarray(FRAMES[0])), *stream.encode()])
     source = tmp_path / "a.avi"
+    assert b"Gespr\xe4ch" in source.read_bytes()
     with av.open(
         str(write_video(tmp_path / "out.mp4", FRAMES, settings_like(source, 25, np.arange(50) / 25)))
     ) as written:

@@ -78,7 +78,7 @@ class Samples:
         if random.random() < 0.4:
             code = code + self.expression(random)
         image = displaced(image, random, float(random.choice(DISPLACEMENTS)))
-        image, visible = occluded(image, random, self.photographs, random.choice([0, 0, 1, 1, 2]))
+        image, visible = occluded(image, random, self.photographs, int(random.choice([0, 0, 1, 1, 2])))
         if random.random() < 0.12:
             image = blurred(image, random)
         mask = torch.from_numpy(resized_square(visible, SIZE)[..., 0])[None, None]
@@ -105,7 +105,7 @@ class Samples:
         if random.random() < 0.6:  # as a calm code, it misses a blink or a word
             code = code + random.uniform(0.5, 1) * (0.4 * self.expression(random) - expression)
         image, styled = np.split(displaced(images, random, float(random.choice(DISPLACEMENTS))), 2, axis=2)
-        image, visible = occluded(image, random, self.photographs, random.choice([0, 0, 0, 1]))
+        image, visible = occluded(image, random, self.photographs, int(random.choice([0, 0, 0, 1])))
         mask = torch.from_numpy(visible)[None, None]
         return Sample(code, image, mask, float(random.choice(GRAINS)), style, as_tensor(styled), is_generated=True)
 

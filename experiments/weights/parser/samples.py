@@ -83,7 +83,7 @@ class Sample:
     def cover(self, random: Generator, colours: np.ndarray, mask: np.ndarray, *labels: int) -> None:
         """Paste something that belongs to the classes ``labels``, with its shadow."""
         mask = blur(mask.astype(np.float32), random.choice([0.4, 0.5, 0.7, 1.2]))[..., None]
-        shadow = np.roll(blur(mask, 3), random.integers(-2, 5, 2), (0, 1))[..., None] * random.uniform(0, 0.4)
+        shadow = np.roll(blur(mask, 3), tuple(random.integers(-2, 5, 2)), (0, 1))[..., None] * random.uniform(0, 0.4)
         colours = colours * (1 + random.uniform(0, 0.05) * smooth_noise(random, random.integers(30, 90)))[..., None]
         self.image[:] = self.image * ((1 - shadow) * (1 - mask)) + colours * mask
         self.masks += mask * (np.isin(range(len(CLASSES)), labels).astype(np.float32) - self.masks)
@@ -212,10 +212,11 @@ def frame_sample(sources: Sources, index: int, random: Generator) -> Sample:
 def portrait_sample(sources: Sources, index: int, random: Generator) -> Sample:
     """Return a head crop of a portrait, or a wide crop with a rendered shirt, recoloured and occluded."""
     portraits = sources.portraits
-    image = portraits.images[index] / np.float32(255)
+    image: np.ndarray = portraits.images[index] / np.float32(255)
     points = portraits.meshes[index]
-    masks = np.zeros((*X.shape, len(CLASSES)), np.float32)
-    weights = np.ones((*X.shape, len(CLASSES)), np.float32)
+    masks: np.ndarray = np.zeros((*X.shape, len(CLASSES)), np.float32)
+    weights: np.ndarray = np.ones((*X.shape, len(CLASSES)), np.float32)
+    array: np.ndarray
     for array, stored in ((masks, portraits.masks), (weights, portraits.weights)):
         array[..., [HAIR, SKIN, HEADWEAR, BACKGROUND]] = stored[index] / np.float32(255)
     hair = masks[..., HAIR].copy()

@@ -137,7 +137,7 @@ def cloth_image(random: Generator, darkest: float) -> np.ndarray:
     colour = np.sort(colour)[::-1] if random.random() < 0.3 else colour  # beige and brown, like skin and hair
     colour *= random.uniform(darkest, 0.95) / colour.max()
     folds = cv2.resize(
-        random.standard_normal(random.integers(3, 16, 2), np.float32), X.shape, interpolation=cv2.INTER_CUBIC
+        random.standard_normal(tuple(random.integers(3, 16, 2)), np.float32), X.shape, interpolation=cv2.INTER_CUBIC
     )
     image = colour * np.exp(random.uniform(0.03, 0.3) * random_warp(folds, random, 60, (1, 1), 0))[..., None]
     for _ in range(random.choice([0, 0, 1, 2])):

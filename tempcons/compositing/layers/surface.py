@@ -259,7 +259,7 @@ class Relief(Surface):
 def shade_skin(image: np.ndarray, relief: np.ndarray) -> np.ndarray:
     """Change the brightness of skin (H, W, 3) uint8 by a fraction (H, W)."""
     relief = relief.clip(-1 / SCATTERING.max(), 1)
-    factors = cv2.merge([cv2.convertScaleAbs(relief, alpha=128 * channel, beta=128) for channel in SCATTERING])
+    factors = cv2.merge([cv2.convertScaleAbs(relief, alpha=float(128 * channel), beta=128) for channel in SCATTERING])
     return cv2.multiply(image, factors, scale=1 / 128)
 
 

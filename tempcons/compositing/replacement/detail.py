@@ -133,7 +133,7 @@ def removed_stubble_mask(source: np.ndarray, before: np.ndarray, after: np.ndarr
 
     roughness_after = roughness(after)
     is_smoother = ramp(roughness(before) - roughness_after, ROUGHNESS_RAMP)
-    shaved = cv2.morphologyEx(is_smoother, cv2.MORPH_OPEN, np.ones((MIN_BEARD_WIDTH, MIN_BEARD_WIDTH)))
+    shaved: np.ndarray = cv2.morphologyEx(is_smoother, cv2.MORPH_OPEN, np.ones((MIN_BEARD_WIDTH, MIN_BEARD_WIDTH)))
     if not (weight := ramp(shaved.sum(), BEARD_AREA_RAMP)):
         return np.zeros((GRID, GRID, 1), np.float32)
     stubble = cv2.dilate(ramp(roughness(source) - roughness_after, ROUGHNESS_RAMP), disc(DILATION))

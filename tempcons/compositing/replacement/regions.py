@@ -58,7 +58,7 @@ def region_mask(geometry: Geometry, index: int, size: int, region: Region) -> np
 def lower_face_mask(geometry: Geometry, index: int, size: int) -> np.ndarray:
     """Return a mask (size, size) that rises from 0 at the tip of the nose to 1 above the lips and beyond."""
     points = geometry.in_crop(index, size)
-    nose, lip = points[[NOSE_BASE, mesh.OUTER_LIPS[5]], :2]
+    nose, lip = points[[NOSE_BASE, int(mesh.OUTER_LIPS[5])], :2]
     down = points[mesh.CHIN, :2] - points[mesh.FOREHEAD, :2]
     rows, columns = np.indices((size, size), np.float32)
     below = ((columns - nose[0]) * down[0] + (rows - nose[1]) * down[1]) / max(float((lip - nose) @ down), 1e-6)

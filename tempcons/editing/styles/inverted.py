@@ -54,7 +54,7 @@ def choose_frames(clip: InvertedClip) -> list[InvertedFrame]:
     generator = require_stylegan(clip.latents.generator, "a style")
     opened = np.flatnonzero(~is_closed)
     closed = np.flatnonzero(is_closed)
-    rows = generator.plain_codes(codes[opened]).flatten(1)
+    rows = generator.plain_codes(codes[opened.tolist()]).flatten(1)
     chosen = opened[farthest_point_sample(rows, OPEN_FRAMES)].tolist() if len(opened) else []
     if len(closed):
         chosen += closed[evenly_spaced(len(closed), CLOSED_FRAMES)].tolist()

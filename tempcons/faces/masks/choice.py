@@ -45,7 +45,7 @@ class TrainedParser(MaskTracker):
     def __init__(self) -> None:
         super().__init__()
         self._network = parsing.load_parser()
-        self._prior = np.zeros(0)
+        self._prior: np.ndarray = np.zeros(0)
         self._prior_expiry = 0
 
     def parse(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
@@ -59,7 +59,7 @@ class TrainedParser(MaskTracker):
                 self._prior = np.zeros(0)
                 self._hands.hands = []
         if self._prior.any():
-            odds = HAND_ODDS ** cv2.blur(self._prior.sum(0, np.float32), (3, 3))
+            odds = HAND_ODDS ** cv2.blur(self._prior.astype(np.float32).sum(0), (3, 3))
             masks /= (1 + (odds - 1) * occluder)[..., None]
             masks[..., 2] *= odds
         points = mesh_in_crop(detection.measurement.points, quad, MASK_PX)

@@ -277,6 +277,7 @@ def _grow_to_edges(seeds: np.ndarray, colours: np.ndarray, face: np.ndarray) -> 
     markers = (2 * cv2.erode(seeds, SQUARE) + (face > cv2.dilate(seeds, GROWTH_KERNEL))).astype(np.int32)
     image = (128 + colours * WATERSHED_GAINS).clip(0, 255).astype(np.uint8)
     grown = cv2.dilate((cv2.watershed(image, markers) == 2).view(np.uint8), SQUARE) & face
+    labels: np.ndarray
     count, labels = cv2.connectedComponents(grown)
     is_supported = np.bincount(labels[seeds > 0], minlength=count) > MIN_CHANGED_FRACTION * np.bincount(labels.ravel())
     return grown & is_supported.take(labels)
@@ -288,9 +289,11 @@ def _keep_edge_bounded(
     """Keep the components that are bounded by ``edges`` above 1, and touch ``entry`` or overlap ``previous``."""
     if not candidates.any():
         return candidates
+    labels: np.ndarray
     count, labels = cv2.connectedComponents(candidates, connectivity=4)
     inside = np.flatnonzero(candidates)
-    boundary = np.bitwise_and(cv2.erode(face, SQUARE), 1 - cv2.erode(candidates, SQUARE))
+    inner_face: np.ndarray = cv2.erode(face, SQUARE)
+    boundary = inner_face & (cv2.erode(candidates, SQUARE) == 0)
 
     def total(values: np.ndarray) -> np.ndarray:
         return np.bincount(labels.take(inside), values.take(inside), count)
@@ -307,6 +310,7 @@ def _keep_opaque(candidates: np.ndarray, observed: np.ndarray, expected: np.ndar
     """Keep the components whose ``observed`` detail has little of the ``expected`` detail; a shadow preserves it."""
     if not candidates.any():
         return candidates
+    labels: np.ndarray
     count, labels = cv2.connectedComponents(candidates)
     inside = cv2.erode(candidates, DISC) > 0
     observed, expected = observed[inside], expected[inside]

@@ -2,6 +2,7 @@
 
 import io
 import logging
+import sys
 import warnings
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -26,6 +27,8 @@ from tempcons.base.runtime.process_state import use_driver_check
 from tempcons.errors import TempconsError, describe_error, first_cause
 
 START_METHOD: Literal["spawn", "forkserver"] = "spawn"  # CUDA doesn't survive a fork, and Windows has no fork server
+# A data loader's workers use no CUDA. A fork needs no shared memory, and neither imports PyTorch nor reruns a script.
+WORKER_START_METHOD = "fork" if sys.platform == "linux" else "spawn"
 PACKAGE_LOG = logging.getLogger("tempcons")
 # Only rank 0 logs metrics, and the strides of depthwise kernels don't matter.
 HARMLESS_WARNINGS = (".*sync_dist=True.*", "Grad strides do not match.*")
@@ -71,8 +74,6 @@ class SpawnedDDP(DDPStrategy):
         PACKAGE_LOG.addHandler(_PipeHandler(self.pipe))
         if self.keeps_memory:  # as the parent does
             keep_freed_memory()
-        # Start a data loader's workers in the system's usual way. Spawned like this process, each would import PyTorch.
-        set_start_method(None, force=True)
         super().setup_environment()
 
     def _configure_launcher(self) -> None:

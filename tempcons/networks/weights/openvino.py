@@ -83,8 +83,8 @@ def _fill_synthesis(network: MobileStyleGAN, constants: list[tuple[str, Tensor]]
     network.output.bias.copy_(named[f"{last}.bias"].flatten())
     # The published weights interleave the three detail bands of each channel.
     producers = [network.conv1, *(block.conv2 for block in network.blocks[:-1])]
-    for layer in (*producers, *(block.modulation for block in network.blocks), network.output):
-        for parameter in (layer.weight, layer.bias):
+    for banded in (*producers, *(block.modulation for block in network.blocks), network.output):
+        for parameter in (banded.weight, banded.bias):
             parameter.copy_(_group_bands(parameter))
 
 

@@ -2,6 +2,7 @@
 
 NVIDIA's snapshots and PTI's generators are pickled modules that refer to classes of the authors' code, so
 ``torch.load(weights_only=True)`` refuses them. :class:`WeightsUnpickler` replaces those classes with placeholders.
+PyTorch also refuses its own format from before 1.6, in which LPIPS's weights and many others are published.
 """
 
 import io
@@ -51,7 +52,7 @@ ALLOWED: dict[str, Any] = {
     "dnnlib.util.EasyDict": dict,
     "_codecs.encode": lambda text, _: text.encode("latin1"),
     # A storage inside a plain pickle is itself a file written by torch.save.
-    "torch.storage._load_from_bytes": lambda data: torch.load(io.BytesIO(data), map_location="cpu", weights_only=True),
+    "torch.storage._load_from_bytes": lambda data: _read_saved(io.BytesIO(data)),
     "torch._utils._rebuild_tensor_v2": torch._utils._rebuild_tensor_v2,
     "torch._utils._rebuild_parameter": lambda data, *_: data,
 }
@@ -120,7 +121,12 @@ def read_pickle(path: Path) -> Any:
             _check_archive(path)
         elif start != OLD_FORMAT:
             return WeightsUnpickler(file).load()
-        return torch.load(file, map_location="cpu", weights_only=False, pickle_module=PICKLE_MODULE)
+        return _read_saved(file)
+
+
+def _read_saved(file: IO[bytes]) -> Any:
+    """Read what torch.save wrote, with our unpickler."""
+    return torch.load(file, map_location="cpu", weights_only=False, pickle_module=PICKLE_MODULE)
 
 
 def _check_archive(path: Path) -> None:

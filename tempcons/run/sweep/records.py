@@ -45,7 +45,8 @@ class Record:
     @classmethod
     def requested(cls, typed: Texts, **fields: Any) -> Record:
         """Describe a run of which only the overrides are known."""
-        return cls(**{"folder": None, "typed": typed, "values": typed, "sources": {COMMAND_LINE: typed}} | fields)
+        known: dict[str, Any] = {"folder": None, "typed": typed, "values": typed, "sources": {COMMAND_LINE: typed}}
+        return cls(**known | fields)
 
     @property
     def clip(self) -> str | None:

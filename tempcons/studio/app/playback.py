@@ -27,7 +27,10 @@ def needs_copy(path: Path) -> bool:
     try:
         with open_video(path) as video:
             track = video_track(video)
-            return track.codec.canonical_name not in CODECS or track.pix_fmt not in PIXEL_FORMATS
+            return (
+                track.codec_context.codec.canonical_name not in CODECS
+                or track.codec_context.pix_fmt not in PIXEL_FORMATS
+            )
     except InputError:
         return False
 

@@ -54,6 +54,7 @@ def matte_people(
         redrawn: a weight in [0, 1] of where the picture has an outline of its own, with stray hair.
     """
     # A style misleads the segmenter. What it finds only in the picture counts if the analogy doesn't explain it.
+    labels: np.ndarray
     count, labels = cv2.connectedComponents(((new > 0.5) & ~grown(old > 0.5, EDGE * scale)).view(np.uint8))
     votes = np.sign(np.maximum(error / STRONG, old / DOUBTFUL) - 1)
     is_confirmed = (labels == 0) | (np.bincount(labels.ravel(), votes.ravel(), count) > 0)[labels]

@@ -196,6 +196,7 @@ class Separation:
         outside = self.people[1] < LIKELY_PERSON
         surroundings = _filled(self.frame, outside & ~self.grown(self.changed | (self.people[0] > LIKELY_PERSON), EDGE))
         things = outside & (self.people[0] < 0.5) & self.changed & ~self.background
+        labels: np.ndarray
         count, labels = cv2.connectedComponents(things.view(np.uint8))
         old, new = (
             np.bincount(labels[things], gray(cv2.absdiff(image, surroundings))[things] + STRONG, count)
@@ -225,6 +226,7 @@ class Separation:
         off_skin = ~self.skin
         for index in np.flatnonzero(self.covered):
             off_skin |= fill_polygon(self.points[(mesh.OUTER_LIPS, *mesh.OPENINGS[1:])[index]], off_skin.shape) > 0
+        labels: np.ndarray
         count, labels = cv2.connectedComponents(self.grown(self._closed(changed), MIN_WIDTH).view(np.uint8))
         strong = changed & (self.change > STRONG)
         areas = np.bincount(labels[strong], minlength=count)

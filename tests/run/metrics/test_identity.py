@@ -76,7 +76,7 @@ def test_the_network_is_not_downloaded_offline(torch_copy):
 
 def test_a_copy_in_pytorchs_cache_is_used_if_it_has_the_published_hash(torch_copy, monkeypatch):
     published = facenet_pytorch.InceptionResnetV1(classify=True, num_classes=3)
-    torch.save(published.state_dict(), torch_copy)
+    torch.save(published.state_dict(), torch_copy, _use_new_zipfile_serialization=False)  # as it is published
     with pytest.raises(WeightsError, match="281cebca expected"):
         load_face_network(CPU)
     item = replace(registry.entry(FACE_RECOGNITION), sha256=hash_file(torch_copy))

@@ -196,4 +196,4 @@ def _density(bins: np.ndarray) -> np.ndarray:
     counts = np.bincount(bins, minlength=np.prod(BINS)).reshape(BINS).astype(np.float32)
     for axis in range(3):
         counts += 0.4 * (np.roll(counts, 1, axis) + np.roll(counts, -1, axis))
-    return (counts / max(counts.sum(), 1) + 1e-4).ravel()
+    return (counts / max(float(counts.sum()), 1) + 1e-4).ravel()
