@@ -115,6 +115,7 @@ $(INSTALLED): $(RUNNABLE)
 $(WITH_EXTRAS): $(INSTALLED)
 	@echo "setup: installing the extras"
 	@$(INSTALL) ".[app,clip,cluster,dashboard,sweeps]" $(QUIETLY)
+	@$(PIP) -c requirements.txt --no-deps hydra-ray-launcher $(QUIETLY)
 	@touch $@
 
 $(WITH_DOCS): $(RUNNABLE)

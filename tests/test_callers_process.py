@@ -25,6 +25,7 @@ from tiny_family import face_clip
 from wandb_files import read_run
 
 import tempcons
+from tempcons.base.settings.hydra_internals import lazy_help_allowed
 from tempcons.errors import TempconsError
 from tempcons.run.saved.repeat import repeat_arguments
 
@@ -114,6 +115,6 @@ def test_edit_runs_inside_a_hydra_application(edit, tmp_path, monkeypatch):
         assert hydra.compose("config") == {"own": 1}
         assert HydraConfig.get().runtime.output_dir == str(tmp_path)
 
-    with own_logging():
+    with own_logging(), lazy_help_allowed():  # no application of Hydra 1.3 starts without it
         main()
     assert "phase=direct" in repeat_arguments(results[0].folder, [])

@@ -8,6 +8,7 @@ import numpy as np
 from tempcons.base.arrays import blur, resized_square
 from tempcons.base.frames import Frames
 from tempcons.base.guided_filter import fit_locally
+from tempcons.faces.raster import connected_components
 
 GRID = 256  # side in px at which a crop's structure is measured; the lengths below are in px at this size
 FINE_SIGMA = 2.5  # sigma of the window in which structure is measured
@@ -94,6 +95,5 @@ def grown(mask: np.ndarray, radius: float) -> np.ndarray:
 
 def connected_to(mask: np.ndarray, seeds: np.ndarray) -> np.ndarray:
     """Return the connected components of a bool mask (H, W) that contain any of the seeds."""
-    labels: np.ndarray
-    count, labels = cv2.connectedComponents(mask.view(np.uint8))
+    count, labels = connected_components(mask.view(np.uint8))
     return (np.bincount(labels[seeds & mask], minlength=count) > 0)[labels]

@@ -121,3 +121,8 @@ def fill_contours(points: np.ndarray, contours: Iterable[np.ndarray | list[int]]
 def silhouette(points: np.ndarray, size: tuple[int, int]) -> np.ndarray:
     """Rasterise the convex hull of points (K, 2+), in px, as a float32 mask (H, W) in [0, 1]."""
     return fill_polygon(cv2.convexHull(points[:, :2].astype(np.float32))[:, 0], size)
+
+
+def connected_components(mask: np.ndarray, connectivity: int = 8) -> tuple[int, np.ndarray]:
+    """Return the number of components of a uint8 mask (H, W), with the background, and their int32 labels (H, W)."""
+    return cv2.connectedComponents(mask, connectivity=connectivity)  # OpenCV's own type allows labels that are floats

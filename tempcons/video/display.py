@@ -113,14 +113,15 @@ def frame_converter(video: VideoInfo, deep: bool = False) -> Callable[[av.VideoF
     """
     colour = video.colour
     height, width = video.orientation.size(*video.size)
-    scale = f"w={width}:h={height}:flags={int(ACCURATE)}:in_color_matrix={video.colour.space}"
+    # The writer's conversion puts the chroma in the centre. With the source's own siting, a round trip would shift it.
+    rgb_options = f"flags={int(ACCURATE)}:in_color_matrix={colour.space}:in_chroma_loc=center"
+    scale = f"w={width}:h={height}:{rgb_options}"
     if video.changes_size:
         scale += ":force_original_aspect_ratio=decrease"
     # Converting through planar RGB gives the same pixels in half the time.
     to_rgb = [("format", name) for name in (["rgba"] if video.has_alpha else ["gbrp", "rgb24"])]
     if deep or not colour.is_standard:
         to_rgb = [("format", name) for name in (["rgba64le"] if video.has_alpha else ["gbrp16le", "rgb48le"])]
-    rgb_options = f"flags={int(ACCURATE)}:in_color_matrix={video.colour.space}"
     filters = [("scale", scale), *to_rgb]
     if video.crop is not None:  # crop in RGB, since neighbouring pixels have a common chroma sample
         crop = "{width}:{height}:{left}:{top}".format(**asdict(video.crop))

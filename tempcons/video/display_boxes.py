@@ -10,11 +10,11 @@ import shutil
 import struct
 from collections.abc import Iterator
 from pathlib import Path
-from typing import BinaryIO, cast
+from typing import BinaryIO
 
 import av
 import numpy as np
-from av.sidedata.sidedata import SideDataContainer, Type
+from av.sidedata.sidedata import Type
 
 STEREO_CODES = {"top_bottom": 1, "left_right": 2}  # the only packings that an MP4 can declare
 EQUIRECTANGULAR, CUBEMAP, TILE = 0, 1, 2  # FFmpeg's projections that an MP4 can declare
@@ -105,7 +105,7 @@ def _box(kind: bytes, content: bytes) -> bytes:
 
 def side_data(frame: av.VideoFrame, kind: Type) -> np.ndarray | None:
     """Return one kind of a frame's side data as int32, or None if the frame lacks it."""
-    data = cast(SideDataContainer, frame.side_data)  # PyAV's own stub has another type
+    data = frame.side_data
     return np.frombuffer(bytes(data[kind]), np.int32) if kind in data else None
 
 

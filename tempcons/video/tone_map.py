@@ -58,8 +58,8 @@ def to_signal(pixels: np.ndarray, colour: Colour) -> np.ndarray:
         gains = 1 / _highlight_gain(np.interp(levels, original * _highlight_gain(original), original))
         brightest: np.ndarray = np.maximum.reduce(cv2.split(pixels))
         light *= gains.astype(np.float32)[brightest[..., None]]
-    light = cv2.transform(light, np.linalg.inv(TO_BT709.get(colour.primaries, BT2020_TO_BT709)))
-    light = light.clip(0, None)
+    from_bt709 = np.linalg.inv(TO_BT709.get(colour.primaries, BT2020_TO_BT709))
+    light = np.asarray(cv2.transform(light, from_bt709), np.float32).clip(0, None)
     if not colour.is_hdr:
         return light ** (1 / GAMMAS.get(colour.transfer, DISPLAY_GAMMA))
     if colour.transfer == ColorTrc.SMPTE2084:

@@ -128,6 +128,7 @@ def test_a_compiled_module_is_tuned_as_a_copy_and_loads_with_the_plain_one(codes
     assert all(tempcons.load(tmp_path, module).frames.equal(result.frames) for module in (Decoder(), compiled))
 
 
+@pytest.mark.skipif(not hasattr(torch.jit, "script"), reason="TorchScript is only in the older PyTorch, for CUDA 12")
 def test_a_scripted_module_is_tuned_as_a_copy_and_its_frozen_weights_stay(codes):
     script = torch.jit.script(nn.Conv2d(3, 3, 1))
     script.bias.requires_grad_(False)

@@ -14,6 +14,7 @@ from hydra.core.hydra_config import HydraConfig
 from omegaconf import DictConfig
 
 from tempcons.base.cache import write_json
+from tempcons.base.settings.hydra_internals import lazy_help_allowed
 from tempcons.base.settings.recipes import plain_values
 from tempcons.errors import ConfigError
 from tempcons.run.record import recorded
@@ -75,4 +76,5 @@ if __name__ == "__main__":
     patch = pytest.MonkeyPatch()
     share_composition(patch)
     patch.setattr("tempcons.run.sweep.page.plot_url", lambda *_: "")  # the plots are slow, and have tests of their own
-    train()
+    with lazy_help_allowed():
+        train()

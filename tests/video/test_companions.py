@@ -60,6 +60,15 @@ def annotated_video(path: Path, subtitles: str) -> Path:
     return path
 
 
+def read_chapters(container) -> dict[tuple[int, int], str]:
+    """Map each chapter's start and end in ms to its title."""
+    titles = {}
+    for chapter in container.chapters():
+        start, end = (chapter[name] * chapter["time_base"] / MS for name in ("start", "end"))
+        titles[start, end] = chapter["metadata"]["title"]
+    return titles
+
+
 def read_subtitles(path: Path) -> dict[tuple[int, int], bytes]:
     """Map each subtitle's start and end in ms to its text."""
     texts = {}
@@ -68,7 +77,7 @@ def read_subtitles(path: Path) -> dict[tuple[int, int], bytes]:
             for subtitle in packet.decode() if packet.size > 2 else ():
                 start = round(1000 * packet.pts * packet.time_base)
                 length = round(1000 * packet.duration * packet.time_base)
-                texts[start, start + length] = subtitle.dialogue.strip()
+                texts[start, start + length] = subtitle.ass.split(b",", 8)[-1].strip()
     return texts
 
 
@@ -81,7 +90,7 @@ def test_subtitles_chapters_title_date_and_languages_are_kept(tmp_path, suffix: 
     with av.open(str(path)) as container:
         assert TAGS.items() - {("comment", "take 3")} <= container.metadata.items()
         assert container.metadata["comment"].endswith("; take 3")
-        assert {(c["start"], c["end"]): c["metadata"]["title"] for c in container.chapters()} == CHAPTERS
+        assert read_chapters(container) == CHAPTERS
         assert [track.language for track in list(container.streams)[1:3]] == ["deu", "fre"]
     assert b"\xa9nam" in path.read_bytes()  # the title that players show
 
@@ -122,7 +131,7 @@ def test_subtitles_and_chapters_are_shifted_to_the_part(tmp_path) -> None:
     path = write_video(tmp_path / "out.mp4", FRAMES[:25], VideoSettings(25, source=Part(source, 0.5, 1.5)))
     assert read_subtitles(path) == {(0, 400): b"Hello there", (700, 1000): b"Good bye"}
     with av.open(str(path)) as container:
-        chapters = {(c["start"], c["end"]): c["metadata"]["title"] for c in container.chapters()}
+        chapters = read_chapters(container)
     assert chapters == {(0, 300): "Intro", (300, 1000): "Second"}
 
 

@@ -70,7 +70,9 @@ def signal(path: Path, pixel_format: str = "rgb48le") -> np.ndarray:
 def display_data(path: Path) -> dict:
     with av.open(path) as video:
         frame = next(video.decode(video=0))
-        data = {item.type: np.frombuffer(bytes(item)[:80], np.int32) for item in frame.side_data if item.type in KEPT}
+        data = {
+            kind: np.frombuffer(bytes(item)[:80], np.int32) for kind, item in frame.side_data.items() if kind in KEPT
+        }
     if Type.MASTERING_DISPLAY_METADATA in data:
         fractions = data[Type.MASTERING_DISPLAY_METADATA]
         data[Type.MASTERING_DISPLAY_METADATA] = fractions[::2] / fractions[1::2]

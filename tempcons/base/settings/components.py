@@ -8,6 +8,7 @@ import dataclasses
 import inspect
 import re
 import traceback
+from annotationlib import Format
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from importlib import import_module
@@ -190,10 +191,11 @@ def _import(name: str) -> Any:
 
 def _parameters(target: Callable[..., Any]) -> Mapping[str, inspect.Parameter]:
     """Return a target's parameters. The constructor of ``nn.Module`` takes none, despite its signature."""
-    if getattr(getattr(target, "__init__", None), "__qualname__", "") == "Module.__init__":
+    with_constructor = [kind for kind in getattr(target, "__mro__", ()) if "__init__" in vars(kind)]
+    if with_constructor and with_constructor[0].__module__ == "torch.nn.modules.module":
         return {}
-    try:
-        return inspect.signature(target).parameters
+    try:  # a user's annotations may name what is imported for the type checker only
+        return inspect.signature(target, annotation_format=Format.FORWARDREF).parameters
     except ValueError:  # a class that is written in C, such as dict; it checks its arguments itself
         return inspect.signature(lambda *args, **kwargs: None).parameters
 

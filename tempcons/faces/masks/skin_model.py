@@ -21,7 +21,7 @@ import numpy as np
 from tempcons.base.arrays import blur, sample, shrunk
 from tempcons.faces import mesh
 from tempcons.faces.head import MASK_PX
-from tempcons.faces.raster import Raster, fill_contours, rasterise, signed_areas
+from tempcons.faces.raster import Raster, connected_components, fill_contours, rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
 
 # Side of the chart. Lower: the model lacks the face's detail. Higher: it is slower, and gains nothing on such masks.
@@ -277,8 +277,7 @@ def _grow_to_edges(seeds: np.ndarray, colours: np.ndarray, face: np.ndarray) -> 
     markers = (2 * cv2.erode(seeds, SQUARE) + (face > cv2.dilate(seeds, GROWTH_KERNEL))).astype(np.int32)
     image = (128 + colours * WATERSHED_GAINS).clip(0, 255).astype(np.uint8)
     grown = cv2.dilate((cv2.watershed(image, markers) == 2).view(np.uint8), SQUARE) & face
-    labels: np.ndarray
-    count, labels = cv2.connectedComponents(grown)
+    count, labels = connected_components(grown)
     is_supported = np.bincount(labels[seeds > 0], minlength=count) > MIN_CHANGED_FRACTION * np.bincount(labels.ravel())
     return grown & is_supported.take(labels)
 
@@ -289,8 +288,7 @@ def _keep_edge_bounded(
     """Keep the components that are bounded by ``edges`` above 1, and touch ``entry`` or overlap ``previous``."""
     if not candidates.any():
         return candidates
-    labels: np.ndarray
-    count, labels = cv2.connectedComponents(candidates, connectivity=4)
+    count, labels = connected_components(candidates, connectivity=4)
     inside = np.flatnonzero(candidates)
     inner_face: np.ndarray = cv2.erode(face, SQUARE)
     boundary = inner_face & (cv2.erode(candidates, SQUARE) == 0)
@@ -310,8 +308,7 @@ def _keep_opaque(candidates: np.ndarray, observed: np.ndarray, expected: np.ndar
     """Keep the components whose ``observed`` detail has little of the ``expected`` detail; a shadow preserves it."""
     if not candidates.any():
         return candidates
-    labels: np.ndarray
-    count, labels = cv2.connectedComponents(candidates)
+    count, labels = connected_components(candidates)
     inside = cv2.erode(candidates, DISC) > 0
     observed, expected = observed[inside], expected[inside]
     covariance = np.bincount(labels[inside], observed * expected, count)

@@ -70,7 +70,9 @@ class Tracker:
         self.cuts = list[int]()
         self.shows_others = list[bool]()
         self._is_numbered = choice.is_named or choice.face == "all"
-        similarity: Callable = np.dot if each_scene or self._is_numbered else similarity_in_any_light
+        similarity: Callable = similarity_in_any_light
+        if each_scene or self._is_numbered:
+            similarity = np.dot
         self._people = People(similarity, choice.appearances)
         self._selector = Selector(choice, each_scene)
         self._tracks = list[Track]()

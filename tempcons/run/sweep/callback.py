@@ -144,4 +144,6 @@ def require_plugin(config: DictConfig, kind: str, extra: str) -> None:
         import_module(module)
     except ImportError as error:
         hint = f'pip install "tempcons[{extra}]"'
+        if "hydra_ray_launcher" in module:  # pyproject.toml says why the extra lacks this plugin
+            hint += ", and then pip install --no-deps hydra-ray-launcher==1.2.2"
         raise ConfigError(kind, f"{module} can't be imported ({error})", hint) from error

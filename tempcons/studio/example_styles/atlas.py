@@ -27,8 +27,9 @@ ORIGIN = np.array([(CROP_PX - 1) / 2, 240.0, 0.0])
 # Detail finer than this blur in px comes from the most typical example, because averaging blurs it.
 DETAIL_SIGMA = 7.0
 SEGMENTATION_PX = 256
-# The segmentation has leaked if more than this fraction of the outer ring above the chin is skin. Long ears cover less.
-MAX_LEAK = 0.25
+# The segmentation has leaked if it takes more than this fraction of the face's surroundings above the chin. Line
+# drawings reach 0.7, and other portraits 0.15.
+MAX_LEAK = 0.5
 SAME_LIGHT = 0.05  # examples share their light if the standard deviation of their log skin tones is below about this
 BLACK_LEVEL = 0.03  # added to colours before taking the logarithm, to keep black finite
 CAST_SIGMA = 24.0  # changes of hue that survive this blur in px are taken for coloured light
@@ -141,9 +142,9 @@ def segment_skin(portrait: AlignedPortrait) -> np.ndarray:
     cv2.setRNGSeed(0)
     models = np.zeros((1, 65)), np.zeros((1, 65))
     cv2.grabCut(resized_square(portrait.pixels, size), labels, (0, 0, 0, 0), *models, 3, cv2.GC_INIT_WITH_MASK)
-    rim = head & ~grown(head, -4)
-    rim[max(round(points[mesh.CHIN, 1]), 0) :] = False
-    if np.count_nonzero(labels[rim] % 2) > MAX_LEAK * rim.sum():
+    surroundings = head & ~likely
+    surroundings[max(round(points[mesh.CHIN, 1]), 0) :] = False
+    if np.count_nonzero(labels[surroundings] % 2) > MAX_LEAK * surroundings.sum():
         # In a line drawing, skin, hair and background are all paper, and the hair would be taken for ears.
         labels = (likely & head).astype(np.uint8)
     skin = cv2.morphologyEx(labels % 2 | (cv2.erode(features, disc(7)) > 0.5), cv2.MORPH_CLOSE, disc(5))

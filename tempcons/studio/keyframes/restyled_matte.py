@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur, channel_max
@@ -11,7 +10,7 @@ from tempcons.compositing.image_ops import connected_to, distance_to, fill_holes
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.person import segment_person
-from tempcons.faces.raster import silhouette
+from tempcons.faces.raster import connected_components, silhouette
 from tempcons.studio.keyframes.separation import EDGE, STRONG
 
 # If the masks of picture and frame have a lower intersection over union, the segmenter has failed on the style.
@@ -54,8 +53,7 @@ def matte_people(
         redrawn: a weight in [0, 1] of where the picture has an outline of its own, with stray hair.
     """
     # A style misleads the segmenter. What it finds only in the picture counts if the analogy doesn't explain it.
-    labels: np.ndarray
-    count, labels = cv2.connectedComponents(((new > 0.5) & ~grown(old > 0.5, EDGE * scale)).view(np.uint8))
+    count, labels = connected_components(((new > 0.5) & ~grown(old > 0.5, EDGE * scale)).view(np.uint8))
     votes = np.sign(np.maximum(error / STRONG, old / DOUBTFUL) - 1)
     is_confirmed = (labels == 0) | (np.bincount(labels.ravel(), votes.ravel(), count) > 0)[labels]
     is_person = (old > 0.5) | (new > 0.5) & is_confirmed

@@ -17,7 +17,7 @@ from tempcons.base.arrays import blur, channel_max
 from tempcons.compositing.image_ops import connected_to, distance_to, fill_holes, gray, grown, ramp
 from tempcons.faces import mesh
 from tempcons.faces.masks.person import segment_person
-from tempcons.faces.raster import fill_polygon, silhouette
+from tempcons.faces.raster import connected_components, fill_polygon, silhouette
 from tempcons.studio.keyframes.redrawing import is_redrawn
 
 # An edit starts where the change of intensity exceeds STRONG, and extends as far as it exceeds WEAK.
@@ -196,8 +196,7 @@ class Separation:
         outside = self.people[1] < LIKELY_PERSON
         surroundings = _filled(self.frame, outside & ~self.grown(self.changed | (self.people[0] > LIKELY_PERSON), EDGE))
         things = outside & (self.people[0] < 0.5) & self.changed & ~self.background
-        labels: np.ndarray
-        count, labels = cv2.connectedComponents(things.view(np.uint8))
+        count, labels = connected_components(things.view(np.uint8))
         old, new = (
             np.bincount(labels[things], gray(cv2.absdiff(image, surroundings))[things] + STRONG, count)
             for image in (self.frame, self.picture)
@@ -226,8 +225,7 @@ class Separation:
         off_skin = ~self.skin
         for index in np.flatnonzero(self.covered):
             off_skin |= fill_polygon(self.points[(mesh.OUTER_LIPS, *mesh.OPENINGS[1:])[index]], off_skin.shape) > 0
-        labels: np.ndarray
-        count, labels = cv2.connectedComponents(self.grown(self._closed(changed), MIN_WIDTH).view(np.uint8))
+        count, labels = connected_components(self.grown(self._closed(changed), MIN_WIDTH).view(np.uint8))
         strong = changed & (self.change > STRONG)
         areas = np.bincount(labels[strong], minlength=count)
         overhangs = np.bincount(labels[strong & off_skin], minlength=count)

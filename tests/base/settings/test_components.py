@@ -10,6 +10,7 @@ from tiny import tiny_edited, tiny_recipe
 
 from tempcons.api import compose
 from tempcons.base.cache import make_key
+from tempcons.base.settings.components import Component
 from tempcons.consistency.setup.checks import check_components
 from tempcons.editing.inversion.methods import PTI
 from tempcons.editing.load import load_edit
@@ -91,6 +92,15 @@ def test_a_wrong_target_or_argument_is_one_error(lab, settings, message):
     with pytest.raises(ConfigError, match=message) as caught:
         checked(lab, *settings.split())
     assert "\n" not in str(caught.value)
+
+
+class Annotated:
+    def __init__(self, scale: OnlyForTheTypeChecker = 1):  # noqa: F821
+        self.scale = scale
+
+
+def test_an_own_class_may_have_annotations_that_cannot_be_evaluated():
+    assert Component({"_target_": f"{__name__}.Annotated", "scale": 2}).build().scale == 2
 
 
 def test_an_own_editor_works_alone_and_in_a_stack(lab):

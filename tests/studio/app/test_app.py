@@ -82,6 +82,9 @@ class WindowsPath(PosixPath):
 
     __fspath__ = as_posix
 
+    def glob(self, pattern):
+        return map(WindowsPath, PosixPath(self.as_posix()).glob(pattern))
+
 
 def test_a_run_folder_of_an_earlier_version_is_listed(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
