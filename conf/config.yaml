@@ -96,7 +96,7 @@ render:
 
 metrics:
   every_epochs: 1  # epochs between validations; a phase of one epoch gets three, and 0 turns them off
-  controls: false  # also measure two trivial ways to lower E_warp, and the recipe's solved target if it has one
+  controls: false  # also measure four trivial ways to lower E_warp, and the recipe's solved target if it has one
   same_motion_step: false  # the baselines and the compared recipe get the motion step exactly if the result has it
   slice_row: 0.68  # row of the x-t slices, as a fraction of the height
   identity: false  # measure whether the face stays the same person (TL-ID, TG-ID); downloads a network of 110 MB

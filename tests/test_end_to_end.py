@@ -331,7 +331,8 @@ def test_other_recipes_and_methods_are_measured_too(base):
     settings = ("phase=both", "metrics.controls=true", *others, *quick)
     metrics = read(base.run("others", *settings), "metrics.json")
     assert {"direct", "phase1", "phase2", "recipe_paper", "wplus", "dvp"} <= set(metrics)
-    assert set(metrics["controls"]) == {"smoothed_codes", "flow_warped_mean", "warp_alone", "source_alone"}
+    trivial = {"smoothed_codes", "flow_warped_mean", "frozen", "damped"}
+    assert set(metrics["controls"]) == trivial | {"warp_alone", "source_alone"}
     assert metrics["controls"]["warp_alone"]["distance"] > 0
 
     moved = read(base.run("same_step", *settings, "metrics.same_motion_step=true"), "metrics.json")

@@ -1,8 +1,9 @@
 # @package _global_
 # The study in README: our recipe, the controls, the paper's recipe and Deep Video Prior on twenty people.
+#   python -m experiments.paper.clips
 #   python train.py -m experiment=twenty_people hydra/launcher=joblib
 #   tempcons sweep table outputs/sweeps/twenty_people --methods
-# The clips belong in data/people, and experiments/README.md says where to get them.
+# The first command downloads the clips into data/people.
 # Their files in conf/clip/people were written before any result, by two rules:
 # - The clips take the paper's ten edits in turn, both in alphabetical order.
 # - The 32 frames surround the first blink within the first 100 frames, or else the middle of those frames.

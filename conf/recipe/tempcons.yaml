@@ -20,6 +20,7 @@ r_factor: 0.1
 # length whatever the loss is, so without this decay a larger lambda_r wouldn't reduce the drift.
 weight_decay: 1.2e-4
 max_r_weight: null  # with a limit, a larger lambda_r would raise only the decay
+full_step_r_weight: 20.0  # a stronger L_r would make Muon's steps overshoot, so they are shortened
 lambda_m: 0.0
 lambda_m_phase1: 0.0
 lambda_l1: 1.0

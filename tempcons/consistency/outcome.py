@@ -11,7 +11,7 @@ from tempcons.consistency.driver import Phases, Training
 from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, by_logged_key, logged_metrics
 from tempcons.consistency.settings import PLAN, USED, Recipe
-from tempcons.consistency.stage_names import CONTROLS, MOVED, SOURCE, WARP
+from tempcons.consistency.stage_names import MOVED, SOURCE, WARP
 from tempcons.networks.family import Family
 from tempcons.networks.training.run_log import RunLog
 
@@ -59,28 +59,32 @@ def measure_outcome(
     recipe: Recipe,
     settings: dict[str, Any],
     run_log: RunLog,
-    others: Mapping[str, Frames] | None = None,
+    baselines: Mapping[str, Frames] | None = None,
+    controls: Mapping[str, Frames] | None = None,
 ) -> Outcome:
     """Measure the direct edit, the results of the phases, the source, and other videos, on the same pairs.
 
     Args:
         recipe, settings: the run's, of which the phases may have replaced some.
-        others: baselines and controls, each with only the frames that ``phases`` measures.
+        baselines, controls: other videos, each with only the frames that ``phases`` measures.
     """
     direct = phases.video
     results = phases.results
     positions = phases.measurements.positions
     videos = {name: stage.frames.select(positions) for name, stage in {"direct": direct, **results}.items()}
-    videos |= others or {}
+    videos |= baselines or {}
+    videos |= controls or {}
     if MOVED in results:
         warped, _ = phases.moved(direct.frames)
         videos[WARP] = warped.select(positions)
     if direct.aligned is not None:
         videos[SOURCE] = direct.aligned.select(positions)
     # The gain of the phases is measured against the warped direct edit, so its pairs count as the result's do.
-    measured = phases.measurements.table(videos, controls=set(CONTROLS) - {WARP})
+    measured = phases.measurements.table(videos, controls={SOURCE, *(controls or ())})
     for name, result in results.items():
         measured[name].summary.update(step_metrics(direct, result.codes, phases.recipe))
+    if results:
+        phases.monitor.end_curve(measured[list(results)[-1]].summary)
     planned = phases.plan.recipe
     used = {"precision": phases.trainer.used_precision} | planned.differences_from(recipe)
     decided = {"mapper_init": planned.mapper_init, "residual_motion": planned.residual_motion}

@@ -21,6 +21,7 @@ TRAINED: dict[str, tuple[str, ...]] = {
     "both": ("phase1", "phase2"),
     "full": ("phase1", "phase2"),
 }
+R_STEP_POWER = 0.25  # each tenfold weight of L_r about halves Muon's steps
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -150,6 +151,7 @@ def _plan_phase(
     else:
         has_group = {"lr": True, "kernel_lr": video.has_kernels}
         recipe = replace(recipe, weight_decay=factor * recipe.weight_decay)
+        settings = _with_steps_for_r_weight(settings, recipe)
     rates: dict[str, Any] = dict.fromkeys(RATES)
     rates |= {name: _rounded(factor * rate) for name, rate in settings.rates.items() if has_group[name]}
 
@@ -158,6 +160,18 @@ def _plan_phase(
     recipe = replace(recipe, phase1=settings) if phase == "phase1" else replace(recipe, phase2=settings)
     steps = _optimiser_steps(settings, trainer) if video.pairs is not None or settings.repeat_pairs else None
     return PhasePlan(phase=phase, recipe=recipe, trainer=trainer, passes=passes, steps=steps)
+
+
+def _with_steps_for_r_weight(settings: PhaseSettings, recipe: Recipe) -> PhaseSettings:
+    """Shorten Muon's steps as L_r takes over the gradient.
+
+    These steps have the same length whatever the loss is. A strong L_r would turn them towards the original generator,
+    and they would overshoot it by more than the drift that they undo.
+    """
+    limit = recipe.full_step_r_weight
+    if settings.kernel_lr is None or limit is None or recipe.r_weight <= limit:
+        return settings
+    return replace(settings, kernel_lr=settings.kernel_lr * (limit / recipe.r_weight) ** R_STEP_POWER)
 
 
 def _possible_start(recipe: Recipe, can_follow_source: bool) -> MapperInit:

@@ -36,7 +36,7 @@ ONLY_PHASE1 = (
 )
 ONLY_PHASE2 = (
     *("lambda_r", "r_factor", "lambda_m", "regularise_every", "weight_decay", "max_r_weight"),
-    *("first_layer", "last_layer", "frozen_share", "phase2"),
+    *("full_step_r_weight", "first_layer", "last_layer", "frozen_share", "phase2"),
 )
 
 
@@ -134,6 +134,7 @@ class Recipe:
     # each step of phase 2 pulls the weights back towards the original ones, by this times lambda_r
     weight_decay: float = 0.0
     max_r_weight: float | None = None  # with a weight decay, a larger lambda_r than this raises only that decay
+    full_step_r_weight: Positive | None = None  # a larger weight of L_r than this shortens Muon's steps in phase 2
     first_layer: Count  # the first synthesis convolution that phase 2 tunes; 0 for all
     last_layer: int | None = None  # the last one that it tunes, in both domains; None for all
     frozen_share: float  # fraction of the synthesis layers, counted from the last, that is frozen out-of-domain

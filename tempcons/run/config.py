@@ -19,6 +19,7 @@ from tempcons.compositing.settings import ON_MESH, LayerKind, StitchConfig
 from tempcons.consistency.plan import MethodPlan, PhaseInput, make_plan
 from tempcons.consistency.settings import PHASE_NAMES, RECIPE, Recipe, build_recipe
 from tempcons.consistency.setup.method_settings import MethodSettings, build_method_settings
+from tempcons.consistency.stage_names import STILL
 from tempcons.editing.config import EditConfig
 from tempcons.editing.editors import AdaptedGenerator
 from tempcons.editing.inversion.interface import Inversion
@@ -106,6 +107,9 @@ class Config(MethodSettings):
         if self.composites and self.stitch.tuning is not None and self.edit.domain == "out":
             finding = f"stitch tuning is only for in-domain edits, and edit={self.edit.name} is a style"
             raise ConfigError("config", finding, "set stitch=feather")
+        if self.metrics.controls and (taken := self.baselines.keys() & STILL):
+            finding = f"the baseline {min(taken)} has the name of one of the controls"
+            raise ConfigError("config", finding, "rename it, or set metrics.controls=false")
 
     @property
     def title(self) -> str:

@@ -138,3 +138,13 @@ def test_what_changes_a_plan_changes_the_cache_key(phase, change, tmp_path):
 @pytest.mark.parametrize(("settings", "steps"), [("", 32), ("phase2.detail_factor=1", 80), ("phase2.steps=50", 50)])
 def test_frames_with_their_own_detail_take_fewer_of_the_budgets_steps(settings, steps):
     assert plan(settings, video=replace(SHORT, frames=32, pairs=93, keeps_motion=True)).steps == steps
+
+
+def test_a_strong_l_r_shortens_only_muons_steps_and_keeps_its_weight():
+    usual = plan("").settings
+    plans = [plan(f"lambda_r={weight}") for weight in (0, 20, 320, 5120)]
+    assert [each.settings.kernel_lr / usual.kernel_lr for each in plans] == pytest.approx([1, 1, 0.5, 0.25])
+    assert [each.recipe.r_weight for each in plans] == [0, 20, 320, 5120]
+    assert {each.settings.lr for each in plans} == {usual.lr}
+    for setting in "full_step_r_weight=null", "max_r_weight=20":
+        assert plan(f"lambda_r=320 {setting}").settings == usual

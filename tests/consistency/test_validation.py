@@ -19,6 +19,7 @@ from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.metrics.evaluate import Evaluator
 from tempcons.consistency.monitoring.curves import load_curve
 from tempcons.consistency.monitoring.validation import ValidationPairs, systematic_sample
+from tempcons.consistency.outcome import measure_outcome
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.errors import ConfigError
 from tempcons.networks.training.run_log import RunLog
@@ -226,3 +227,15 @@ def test_a_users_trainer_validates_before_and_after_a_fit(tmp_path, phase, devic
         random_state = torch.get_rng_state()
         assert trainer.validate(module, phases.pairs())[0]["val/lpips"] > before["val/lpips"]
         assert torch.get_rng_state().equal(random_state)
+
+
+def test_a_curve_that_was_estimated_from_one_pair_ends_at_the_tables_figures(tmp_path, monkeypatch):
+    monkeypatch.setattr("tempcons.consistency.monitoring.validation.ALL_UP_TO", 0)
+    monkeypatch.setattr("tempcons.consistency.monitoring.measuring.PAIRS", 1)
+    with RunLog([], tmp_path, {}) as log:
+        phases = phases_of(tiny_edited(), RECIPE, tmp_path, metrics_every=1, log_id=log.id)
+        phases.run()
+        outcome = measure_outcome(phases, RECIPE, {}, log)
+    *_, estimated, last = outcome.curve
+    assert validated(last) == validated(outcome.metrics, "") != validated(estimated)
+    assert last["val/table"] == last["step"] - estimated["step"] == 1

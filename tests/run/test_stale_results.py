@@ -82,7 +82,7 @@ NOT_IN_PLAN = """
     phase1.kernel_lr=0.1 phase1.growth=0.5 phase1.divide_steps=true phase2.growth=0.5 phase2.detail_factor=0.5
     phase1.detail_factor=0.5
     phase2.divide_steps=true device_lr_power=1 ++phase1.repeat_pairs=false ++phase2.repeat_pairs=false
-    thumbnails=false phase1.patch=0.5 phase2.patch=0.5 phase2.kernel_lr=0.1
+    thumbnails=false phase1.patch=0.5 phase2.patch=0.5 phase2.kernel_lr=0.1 full_step_r_weight=1
 """
 OF_A_FIT = "min_sharpness=1.5 metrics.every_epochs=1 metrics.gradients=true +trainer.gradient_clip_val=1e-9"
 GROUPS = [

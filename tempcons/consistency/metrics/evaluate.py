@@ -116,20 +116,20 @@ class Evaluator:
         pairs = [pair for pair in pairs if not any(t in self.skipped for t in pair)]
         return [pair for pair in pairs if not any(min(pair) < cut <= max(pair) for cut in self.cuts)]
 
-    def measure(self, frames: Frames, name: str = "video") -> VideoMetrics:
+    def measure(self, frames: Frames, name: str = "video", may_be_static: bool = False) -> VideoMetrics:
         """Compute the absolute metrics of ``frames``, on all pairs that its flow can follow.
 
         To compare videos, apply :func:`on_common_pairs`, and then :meth:`VideoMetrics.relative_to`.
 
-        All metrics are None if a frame is a single colour or the video is static. Such a video has the lowest possible
-        warping error, and must not rank well.
+        All metrics are None if a frame is a single colour or, unless it ``may_be_static``, the video is static. Such a
+        video has the lowest possible warping error, and must not rank well.
 
         Raises:
             InputError: the frame count or size differs from the direct edit's.
         """
         check_same_clip(frames, self.direct, name, "direct edit")
         rows: list[dict[str, Any]] = [{"frame": t} for t in range(len(frames))]
-        problem = why_unmeasurable(frames, self.skipped)
+        problem = why_unmeasurable(frames, self.skipped, may_be_static)
         if not problem:
             # The CPU's threads work ahead while a GPU measures its own part of a frame.
             devices = dict.fromkeys([*map(self._device_of, self.flows), torch.device(self.device)])
@@ -222,12 +222,14 @@ def blank_frames(frames: Frames) -> list[int]:
     return [t for t, contrast in enumerate(contrasts) if contrast <= MIN_CONTRAST]
 
 
-def why_unmeasurable(frames: Frames, skipped: Collection[int] = ()) -> str:
+def why_unmeasurable(frames: Frames, skipped: Collection[int] = (), may_be_static: bool = False) -> str:
     """Return the reason why a video's warping error would be meaningless, or "" if there is none."""
     kept = [t for t in range(len(frames)) if t not in skipped] or list(range(len(frames)))
     frames = frames.select(kept)
     if blank := blank_frames(frames):
         return f"frame {kept[blank[0]]} is a single colour"
+    if may_be_static:
+        return ""
     first = frames.take(0)
     return "all frames are the same" if all(np.array_equal(frame, first) for frame in frames.stream()) else ""
 

@@ -16,7 +16,7 @@ from torch import Tensor
 
 from tempcons.base.frames import reduced_size
 from tempcons.base.warp import flow_magnitude, in_bounds_mask, visible_lai, visible_xu, warp
-from tempcons.errors import check_images, check_range, check_shape
+from tempcons.errors import check_images, check_shape
 from tempcons.networks.flow import FlowNetwork
 
 # A flow that has lost track still passes the forward-backward check on up to this fraction of the pixels, by chance.
@@ -24,6 +24,9 @@ MIN_VISIBLE = 0.25
 ROUNDING = 1e-10  # a smaller squared difference comes from rounding the warp's positions
 # Generators and bicubic resizing leave their range by up to this fraction of it. More than that is another scale.
 OVERSHOOT = 0.2
+UNIT_FLOOR = -OVERSHOOT / 2  # images with a lower value don't have the range (0, 1)
+AMBIGUOUS_RANGE = "may lie in [0, 1] or in [-1, 1]; pass value_range=(0, 1) or (-1, 1)"
+NAME_THE_RANGE = "pass the values of black and white as value_range, such as (0, 255)"
 
 ValueRange = tuple[float, float]
 
@@ -102,10 +105,11 @@ def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor, value_range: ValueR
         b: (B, 3, H, W) frames t+1, or any others of the same scene.
         flow: (B, 2, H, W) F_{a->b}.
         mask: (B, 1, H, W) visibility. Pixels whose flow leaves the frame never count.
-        value_range: the values of black and white; see :func:`range_of`.
+        value_range: the values of black and white; see :func:`range_of`. Images that don't seem to have this range
+            only cause a warning, because a model in training may render anything.
 
     Raises:
-        ValueError: mismatched shapes, or images outside the range.
+        ValueError: mismatched shapes.
 
     Source: Xu et al. 2022, Eq. 9.
 
@@ -116,7 +120,11 @@ def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor, value_range: ValueR
         0.75
     """
     check_shape(mask, (len(a), 1, *a.shape[-2:]), "mask")
+    if value_range is None and seems_unit_range(a):
+        warnings.warn(f"the images {AMBIGUOUS_RANGE}", stacklevel=2)
     value_range = range_of(a, value_range)
+    if is_far_outside(a, value_range) or is_far_outside(b, value_range):
+        warnings.warn(f"the images lie far outside {list(value_range)}; {NAME_THE_RANGE}", stacklevel=2)
     flow = flow.float()
     error = _squared_error(normalised(a, value_range, "a"), normalised(b, value_range, "b"), flow)
     mask = mask.float() * in_bounds_mask(flow)
@@ -131,27 +139,32 @@ def mean_motion(flow: Tensor, mask: Tensor) -> Tensor:
 
 
 def range_of(images: Tensor, given: ValueRange | None = None) -> ValueRange:
-    """Return the values of black and white: the given ones, or else (-1, 1), with a warning if it looks like (0, 1).
+    """Return the values of black and white: the given ones, or else (-1, 1).
 
     uint8 has (0, 255), unless the given range can be meant for it.
     """
     if images.dtype == torch.uint8:
         return given if given and (given[1] > 1 or images.max() <= 1) else (0, 255)
-    if given is None and -OVERSHOOT / 2 <= images.min() < images.max() <= 1 + OVERSHOOT:
-        message = "the images seem to lie in [0, 1], but are read as [-1, 1]; pass value_range=(0, 1) or (-1, 1)"
-        warnings.warn(message, stacklevel=3)
     return given or (-1, 1)
 
 
+def seems_unit_range(images: Tensor) -> bool:
+    """Return whether images may have the range (0, 1) as well as (-1, 1). For a single value, it doesn't matter."""
+    return images.dtype != torch.uint8 and bool(UNIT_FLOOR <= images.min() < images.max() <= 1 + OVERSHOOT)
+
+
+def is_far_outside(images: Tensor, value_range: ValueRange) -> bool:
+    """Return whether images leave a range by more than ``OVERSHOOT``, or have a NaN."""
+    low, high = value_range
+    slack = OVERSHOOT * (high - low)
+    return not low - slack <= images.min().item() <= images.max().item() <= high + slack
+
+
 def normalised(images: Tensor, value_range: ValueRange, name: str) -> Tensor:
-    """Convert images (B, 3, H, W) to float32 in [-1, 1]; ValueError for another shape, or values far off the range."""
+    """Convert images (B, 3, H, W) to float32 in [-1, 1]; ValueError for another shape."""
     low, high = value_range
     images = images.float()
     check_images(images, name)
-    try:
-        check_range(images, low, high, name, slack=OVERSHOOT * (high - low))
-    except ValueError as error:
-        raise ValueError(f"{error}; pass the values of black and white as value_range, such as (0, 255)") from None
     return (images - (low + high) / 2) * (2 / (high - low))
 
 

@@ -14,7 +14,18 @@ from torch import Tensor, distributed
 from torchmetrics import Metric
 
 from tempcons.base.frames import reduced_size
-from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, ValueRange, normalised, range_of
+from tempcons.consistency.metrics.ewarp import (
+    AMBIGUOUS_RANGE,
+    NAME_THE_RANGE,
+    UNIT_FLOOR,
+    OwnFlow,
+    SourceFlow,
+    ValueRange,
+    is_far_outside,
+    normalised,
+    range_of,
+    seems_unit_range,
+)
 from tempcons.networks.flow import DISFlow, FarnebackFlow, FlowNetwork, move_networks
 from tempcons.networks.weights.flow import pretrained_raft
 from tempcons.networks.weights.registry import is_path
@@ -57,7 +68,8 @@ class WarpError(Metric):
     Args:
         flow: "dis", "farneback", "raft" (the bundled one), the downloads "raft-small" and "raft-large", the path of a
             RAFT checkpoint, or a ``FlowNetwork``.
-        value_range: the values of black and white; by default (-1, 1). Pixels of 8 bits are read as (0, 255).
+        value_range: the values of black and white. Without it, pixels of 8 bits are read as (0, 255), and others as
+            (-1, 1). A first video that could also lie in (0, 1) is then refused.
         size: larger frames are reduced to this longer side in px. None measures at the video's size.
         kwargs: for ``torchmetrics.Metric``.
 
@@ -107,6 +119,7 @@ class WarpError(Metric):
         self.add_state("settings", torch.tensor(list(digest.digest())), dist_reduce_fx="max")
         self._last_frames: list[Frame] = []  # of each clip of the last update
         self._is_in_forward = False
+        self._signed: set[str] = set()  # the inputs that have had negative values, so a bright clip may follow
 
     def update(self, video: Video, source: Video | None = None, continues: bool | None = None) -> None:
         """Add the T - 1 pairs of one scene, or of each scene of a batch. A cut within one would count as flicker.
@@ -118,7 +131,7 @@ class WarpError(Metric):
                 of this one are a pair too. If it is given at all, a chunk may have a single frame.
 
         Raises:
-            ValueError: a wrong or ambiguous shape, values far outside the range, or a chunk that doesn't fit the last.
+            ValueError: a wrong or ambiguous shape or range, or a chunk that doesn't fit the last.
         """
         given = {"video": video} if source is None else {"video": video, "source": source}
         clips = {name: as_clips(values, name) for name, values in given.items()}
@@ -135,7 +148,7 @@ class WarpError(Metric):
         shapes = [values.shape[2:] for values in clips.values()]
         if earlier and (len(earlier), [image.shape[1:] for image in earlier[0]]) != (count, shapes):
             raise ValueError("this chunk has other sizes or inputs than the last; for a new video pass continues=False")
-        ranges = {name: range_of(values, self.value_range) for name, values in clips.items()}
+        ranges = {name: self._checked_range(values, name) for name, values in clips.items()}
         last_frames = []
 
         def frames_of(clip: int) -> Iterator[Frame]:
@@ -153,6 +166,19 @@ class WarpError(Metric):
             errors = torch.cat(measured).to(self.device)
             self.errors[int(source is not None)] += errors.nansum()
             self.pairs[int(source is not None)] += errors.isfinite().sum()
+
+    def _checked_range(self, values: Tensor, name: str) -> ValueRange:
+        """Return the range of the input "video" or "source"; ValueError if it is in doubt."""
+        if self.value_range is None and name not in self._signed and seems_unit_range(values):
+            raise ValueError(f"{name} {AMBIGUOUS_RANGE}")
+        value_range = range_of(values, self.value_range)
+        lowest = values.min().item()
+        if is_far_outside(values, value_range):
+            found = f"[{lowest:.4g}, {values.max().item():.4g}]"
+            raise ValueError(f"{name} must lie in {list(value_range)}, got {found}; {NAME_THE_RANGE}")
+        if lowest < UNIT_FLOOR:
+            self._signed.add(name)
+        return value_range
 
     def _error(self, first: Frame, second: Frame) -> Tensor:
         (a, b), *sources = zip(first, second, strict=True)

@@ -14,7 +14,7 @@ from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.metrics.common_pairs import describe_left_out
 from tempcons.consistency.metrics.evaluate import Evaluator, VideoMetrics, blank_frames, on_common_pairs
 from tempcons.consistency.monitoring.validation import DETAILED_PAIRS, PAIRS, ValidationPairs
-from tempcons.consistency.stage_names import SOURCE
+from tempcons.consistency.stage_names import FROZEN, SOURCE
 from tempcons.errors import id_ranges
 from tempcons.networks.family import Family
 
@@ -71,7 +71,8 @@ class Measurements:
         evaluator = self.evaluator.to(self.device).for_several_videos()
         measured = {}
         for name, frames in track(videos.items(), "measuring", len(videos)):
-            measured[name] = self.direct if name == "direct" else self._measure(evaluator, frames, name)
+            is_frozen = name == FROZEN and name in controls
+            measured[name] = self.direct if name == "direct" else self._measure(evaluator, frames, name, is_frozen)
         compared = on_common_pairs({"direct": self.direct} | measured, controls)
         table = {}
         notes = []
@@ -95,13 +96,14 @@ class Measurements:
         sample = frames.select(pairs.positions)
         return pairs.estimate(self._measure(pairs.evaluator.to(self.device), sample, "validation"))
 
-    def _measure(self, evaluator: Evaluator, frames: Frames, name: str) -> VideoMetrics:
+    def _measure(self, evaluator: Evaluator, frames: Frames, name: str, may_be_static: bool = False) -> VideoMetrics:
         if self._cache is None:
-            return evaluator.measure(frames, name)
+            return evaluator.measure(frames, name, may_be_static)
         depends = {key: getattr(evaluator, key) for key in ("direct", "source", "neighbours", "distant", "flow_size")}
         depends |= self._networks.cache_key("measuring_flow", "second_flow", "perceptual")
         depends |= {"frames": frames, "flows": len(evaluator.flows)}  # validation leaves out the second flow
-        folder = self._cache.get("metrics", depends, lambda _: asdict(evaluator.measure(frames, name)))
+        depends |= {"may_be_static": may_be_static}
+        folder = self._cache.get("metrics", depends, lambda _: asdict(evaluator.measure(frames, name, may_be_static)))
         return VideoMetrics(**Cache.info(folder))
 
 

@@ -1,7 +1,9 @@
 """Decides whether the phases are validated, and joins their curves with what happens after each training."""
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
 
 from pytorch_lightning import Callback
 
@@ -79,9 +81,18 @@ class Monitor:
         """
         if phase not in self._last_points:
             return
-        last = self._last_points[phase]
-        metrics = validation_metrics(last) if frames is None else self.measurements.validate(frames)
-        point = validation_point(last["step"] + 1, metrics)
+        metrics = validation_metrics(self._last_points[phase]) if frames is None else self.measurements.validate(frames)
+        self._add_step(phase, label, metrics)
+
+    def end_curve(self, summary: Mapping[str, Any]) -> None:
+        """Add a last step with the result's row of the final table, which the steps before it only estimate."""
+        if self.final_phase in self._last_points:
+            names = validation_metrics(self._last_points[self.final_phase])
+            metrics = {name: summary[name] for name in names if summary[name] is not None}
+            self._add_step(self.final_phase, "table", metrics)
+
+    def _add_step(self, phase: str, label: str, metrics: Mapping[str, float]) -> None:
+        point = validation_point(self._last_points[phase]["step"] + 1, metrics)
         self._last_points[phase] = point
         if phase == self.final_phase:  # otherwise the next phase's first point shows these values
             emit(CurvePoint(self.log_id, phase, point | {f"val/{label}": 1}))

@@ -65,6 +65,7 @@ def values_read(phases: Phases, phase: str) -> dict[str, Any]:
         ("mask_eps",): recipe.lambda_eps,
         ("r_factor", "regularise_every", "weight_decay"): recipe.lambda_r,
         ("max_r_weight",): recipe.r_weight != recipe.lambda_r,
+        ("full_step_r_weight",): phases.plan.phases["phase2"].settings.kernel_lr and recipe.lambda_r,
         ("typical_anchor", "rare_frames"): video.rarity is not None,
         ("mask_parts",): video.masks is not None,
         ("device_lr_power",): any(getattr(recipe, p.phase).is_divided and p.trainer.device_count > 1 for p in plans),

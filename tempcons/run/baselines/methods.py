@@ -13,7 +13,7 @@ from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import TARGET, Component, is_component
 from tempcons.base.settings.typed import Positive, build_dataclass
 from tempcons.consistency.settings import Recipe
-from tempcons.consistency.stage_names import COMPARISONS, CONTROLS, STAGES
+from tempcons.consistency.stage_names import COMPARISONS, CONTROLS, STAGES, STILL
 from tempcons.editing.config import EditConfig
 from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.kept_detail import detail_weight
@@ -29,7 +29,7 @@ from tempcons.video.clip import ClipConfig, read_clip
 log = logging.getLogger(__name__)
 
 # Names of a run's own videos, which a baseline can't use.
-RESERVED_NAMES = ("input", *STAGES, "controls", "side_by_side", *CONTROLS, *COMPARISONS)
+RESERVED_NAMES = {"input", *STAGES, "controls", "side_by_side", *CONTROLS, *COMPARISONS} - set(STILL)
 
 
 @dataclass(frozen=True)

@@ -18,13 +18,13 @@ from tempcons.faces.geometry import Geometry
 from tempcons.faces.mesh_tracking import CROP_PX, head_crop, map_mesh
 from tempcons.faces.raster import silhouette
 from tempcons.networks.flow import DISFlow
+from tempcons.run.metrics.kept_motion import lip_motion
 
 COLUMNS = ("flicker_1", "flicker_8", "change", "weakest", "lip_sync", "lip_motion", "shape")
 FRAME_GAPS = {"flicker_1": 1, "flicker_8": 8}  # distance in frames between the two frames of a pair
 CROP_SCALE = 0.85  # half the side of a crop, relative to the extent of the mesh
 CODEC_BLUR = 1.0  # sigma in px of the blur that suppresses codec noise
 CONSISTENT_PX = 0.7  # largest forward-backward error of usable flow
-MIN_LIP_STD = 0.002  # lips are compared only if the mouth's opening varies more than this, in face heights
 
 
 class Scores(NamedTuple):
@@ -85,13 +85,13 @@ class FaceScorer:
             squares = (np.square(a - b)[face] for a, b, face in zip(crops, blurred["source"], self.faces, strict=True))
             change = np.sqrt([square.mean() for square in squares])
             lips = mesh.opening(meshes[name], mesh.INNER_LIPS)
-            lips_move = source_lips.std() > MIN_LIP_STD and lips.std() > 0
+            moved = lip_motion(lips, source_lips)
             summary = {column: safe_ratio(error[name].sum(), error["source"].sum()) for column, error in errors.items()}
             summary |= {
                 "change": float(np.median(change)),
                 "weakest": safe_ratio(change.min(), np.median(change)),
-                "lip_sync": float(np.corrcoef(lips, source_lips)[0, 1]) if lips_move else None,
-                "lip_motion": safe_ratio(lips.std(), source_lips.std()) if lips_move else None,
+                "lip_sync": float(np.corrcoef(lips, source_lips)[0, 1]) if moved else None,
+                "lip_motion": moved,
                 "shape": safe_ratio(
                     100 * np.linalg.norm((meshes[name] - meshes["source"])[..., :2], axis=2).mean(), width
                 ),

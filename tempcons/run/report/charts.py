@@ -30,7 +30,7 @@ def validation_charts(curve: Sequence[Mapping[str, float]]) -> list[Chart]:
         points = [point for point in curve if key in point]
         lines: list[Line] = [[] for _ in CURVE_PARTS]
         for previous, point in pairwise(points):
-            part = -1 if "val/after_refit" in point else int(point["train/phase"]) - 1
+            part = -1 if "val/after_refit" in {*previous, *point} else int(point["train/phase"]) - 1
             if not lines[part]:
                 lines[part].append((previous["step"], previous[key]))
             lines[part].append((point["step"], point[key]))

@@ -15,6 +15,7 @@ from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
 from tempcons.run.metrics.delivered import FaceScorer
 from tempcons.run.metrics.full_frames import FaceMetrics, Metrics, compare_faces, face_box
+from tempcons.run.metrics.kept_motion import AlignedCrops, followed_and_blinks
 from tempcons.run.person import Person
 from tempcons.run.report.page import write_preview
 from tempcons.video.clip_frames import Clip
@@ -72,6 +73,7 @@ def compare_full_frames(
     def make(folder: Path) -> dict[str, Metrics]:
         family.to_device()
         watched = {}
+        recorded = {name: AlignedCrops(aligned.quads) for name in videos}
         scorer = FaceScorer(geometry)
         source = None
         for name, frames in videos.items():
@@ -79,14 +81,18 @@ def compare_full_frames(
             source = source or metrics
             measured = track(metrics.watch(prefetch(frames)), f"measuring full frames, {name}", len(crops))
             with_face = (frame for frame, crop in zip(measured, crops, strict=True) if crop is not None)
-            write_preview(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)
+            scored = scorer.watch(name, recorded[name].watch(with_face))
+            write_preview(folder / f"{name}.mp4", scored, clip.frames.size, clip.fps)
             watched[name] = metrics
         scores = scorer.compute()
         rows = [
             pd.DataFrame({"video": name, "frame_id": aligned.frame_ids, **scores[name].per_frame}) for name in scores
         ]
         pd.concat(rows).to_csv(folder / PER_FRAME, index=False)
-        return {name: metrics | scores[name].summary for name, metrics in compare_faces(watched).items()}
+        cropped = {name: recording.frames() for name, recording in recorded.items()}
+        pairs = [(index, index + 1) for scene in aligned.scenes for index in scene[:-1]]
+        kept = followed_and_blinks(cropped, cropped["source"], geometry, pairs[::stride])
+        return {name: metrics | scores[name].summary | kept[name] for name, metrics in compare_faces(watched).items()}
 
     key = {"clip": clip, "geometry": geometry, **depends, **family.cache_key("measuring_flow")}
     folder = context.cache.get("full_frames", key | {"stride": stride}, make)

@@ -107,6 +107,7 @@ def metric_conditions(edited: EditedVideo, family: Family) -> dict[str, Any]:
         "sharpness": "variance of the Laplacian, relative to the direct edit",
         "coarse_detail": "the same after a Gaussian blur of 1.5 px",
         "followed": "the part of the source's motion in the face that the video has too, along Farneback's flow",
+        "lip_motion": "the standard deviation of the mouth's opening, relative to the source",
         "blinks": "how far the lids close where the source's eyes are closed, relative to the source",
         "motion": "mean length of visible flow, relative to the direct edit",
     }

@@ -29,7 +29,7 @@ from tempcons.networks.weights.settings import FACE_RECOGNITION
 from tempcons.run.config import Config
 from tempcons.run.metrics import delivered
 from tempcons.run.metrics.columns import columns_of, per_frame_csv
-from tempcons.run.metrics.full_frames import Metrics
+from tempcons.run.metrics.full_frames import MEASURED, Metrics
 from tempcons.run.metrics.reconstruction import PICTURE, Reconstruction
 from tempcons.run.metrics.table import cells
 from tempcons.run.report.charts import CURVE_PARTS, build_chart, validation_charts
@@ -39,7 +39,7 @@ from tempcons.video.clip_frames import Clip
 from tempcons.video.labels import side_by_side, write_slices
 from tempcons.video.write import VideoSettings, write_video
 
-FULL_COLUMNS = ("e_warp", "e_warp_lai2018", "e_long", "sharpness", "coarse_detail", *delivered.COLUMNS)
+FULL_COLUMNS = (*MEASURED, *delivered.COLUMNS, "followed", "blinks")
 FULL_TITLES = {"source": "Source", "direct": "Without the phases", "result": "Result"}
 FULL_KEYS = {"direct": "delivered_without_phases", "result": "delivered"}  # the composited videos' names in W&B
 # Chart title -> (per-frame metric, scale factor for display).
@@ -157,7 +157,8 @@ def write_report(folder: Path, run: Run, written: Mapping[str, Path] | None = No
 def metrics_document(run: Run) -> dict[str, Any]:
     """Return the contents of ``metrics.json``: summaries by variant, controls, full frames and so on."""
     summaries = run.summaries
-    controls = {name: summaries.pop(name) for name in CONTROLS if name in summaries}
+    baselines = run.settings.get("baselines") or ()
+    controls = {name: summaries.pop(name) for name in CONTROLS if name in summaries and name not in baselines}
     full = {"full_frames": run.face} if run.full else {}
     document = {**summaries, "controls": controls, **full, "conditions": run.conditions}
     if run.reconstruction:
@@ -194,7 +195,7 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
         metrics_table=table(run.summaries, columns_of(run.summaries), "direct"),
         metrics_notes=describe_left_out(run.summaries),
         summary=summary_table(run.summaries, run.inversion),
-        gain=describe_gain(run.summaries),
+        gain=describe_gain(run.summaries, run.face),
         reconstruction=run.reconstruction,
         reconstruction_url=run.reconstruction and data_url("image/png", run.reconstruction.picture.read_bytes()),
         curves=validation_charts(run.curve),

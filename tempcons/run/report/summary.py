@@ -20,6 +20,7 @@ ROWS = {
 HEADINGS = {"e_warp": "E_warp", "e_warp_lai2018": "E_lai", "lpips": "LPIPS"}
 DECIMALS = {"e_warp": 2, "e_warp_lai2018": 2, "lpips": 3, "sharpness": 2, "followed": 2}
 OF_EDITS = ("lpips", "sharpness")  # they compare with the direct edit, which says nothing about the source
+OF_SOURCE = {"flicker_1": "flicker", "followed": "motion", "lip_motion": "lips", "blinks": "blinks"}
 ERROR_UNIT = 1e-4
 
 
@@ -44,21 +45,39 @@ def _format_value(summaries: Summaries, video: str, metric: str) -> str:
     return f"{value:.{DECIMALS[metric]}f}"
 
 
-def describe_gain(summaries: Summaries) -> str:
-    """Say how the phases changed E_warp; empty if none ran, or if it couldn't be measured.
+def describe_gain(crops: Summaries, delivered: Summaries) -> list[str]:
+    """Say how the phases changed E_warp, and the motion with it; nothing if none ran, or if it couldn't be measured.
 
-    If the result has the motion step, it is compared with the direct edit that has this step too.
+    The figures are those of the delivered video, if that was also measured without the phases. In the crops, a result
+    with the motion step is compared with the direct edit that has this step too.
     """
-    comparison = "with_motion" if MOVED in summaries else "before_motion"
-    pairs = compared_videos(summaries)
+    if "direct" in delivered:
+        return _describe_change(delivered["direct"], delivered["result"], " in the delivered video")
+    comparison = "with_motion" if MOVED in crops else "before_motion"
+    pairs = compared_videos(crops)
     if comparison not in pairs:
-        return ""
+        return []
     before, after = pairs[comparison]
-    ratio = safe_ratio(summaries[after].get("e_warp"), summaries[before].get("e_warp"))
+    place = " in the crops" if delivered else ""
+    condition = f", {COMPARISONS[comparison]}" if MOVED in crops else ""
+    return _describe_change(crops[before], crops[after], place + condition)
+
+
+def _describe_change(before: Mapping[str, Any], after: Mapping[str, Any], condition: str) -> list[str]:
+    ratio = safe_ratio(after.get("e_warp"), before.get("e_warp"))
     if ratio is None:
-        return ""
+        return []
     percent = round(100 * abs(ratio - 1))
     verb = "lower" if ratio < 1 else "raise"
     change = f"{verb} E_warp by {percent}%" if percent else "leave E_warp unchanged"
-    condition = f", {COMPARISONS[comparison]}" if MOVED in summaries else ""
-    return f"The phases {change}{condition}."
+    sentences = [f"The phases {change}{condition}."]
+
+    def changes(titles: Mapping[str, str]) -> str:
+        known = [name for name in titles if None not in (before.get(name), after.get(name))]
+        return ", ".join(f"{titles[name]} {before[name]:.2f} -> {after[name]:.2f}" for name in known)
+
+    if of_source := changes(OF_SOURCE):
+        sentences.append(f"Where the source has 1: {of_source}.")
+    elif of_direct := changes({"motion": "motion"}):
+        sentences.append(f"Where the direct edit has 1: {of_direct}.")
+    return sentences

@@ -19,14 +19,9 @@ def print_metrics(run: Run) -> None:
     else:
         title = f"{run.title}: flicker (warping errors in 1e-4, lower is better) and its cost"
         print_cells(title, summary_table(rows, run.inversion))
-    if gain := describe_gain(rows):
-        print(gain)
+    if gain := describe_gain(rows, run.face):
+        print(*gain, sep="\n")
     if run.reconstruction:
         print(run.reconstruction.describe())
     if run.are_references:
         print("The table compares a few reference frames. phase=both measures neighbouring frames.")
-    if "direct" in run.face:
-        before = run.face["direct"]["flicker_1"]
-        after = run.face["result"]["flicker_1"]
-        if before is not None and after is not None:
-            print(f"In the delivered video, flicker_1 goes from {before:.2f} to {after:.2f}. The source has 1.")

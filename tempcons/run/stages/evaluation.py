@@ -89,7 +89,7 @@ def measure_references(
     if config.metrics.same_motion_step and MOVED in phases.results:
         baselines = {name: phases.moved(frames)[0] for name, frames in baselines.items()}
     trivial = controls(edited, config.recipe if phases.results else None, context) if config.metrics.controls else {}
-    outcome = measure_outcome(phases, job.config.recipe, job.config.composed, job.run_log, baselines | trivial)
+    outcome = measure_outcome(phases, job.config.recipe, job.config.composed, job.run_log, baselines, trivial)
 
     metrics = outcome.measured
     evaluator = phases.measurements.evaluator

@@ -33,8 +33,9 @@ class SweepCallback(Callback):
     """
 
     def on_multirun_start(self, config: DictConfig, **kwargs: Any) -> None:
-        """Exit with an error if a plugin is missing, the grid has no jobs, or an objective or the devices are wrong."""
+        """Exit with an error if a plugin or a clip is missing, or the grid, an objective or the devices are wrong."""
         from tempcons.run.sweep.grid import expand_clips, expand_lists  # loads the video libraries
+        from tempcons.run.sweep.missing_clips import check_clips
 
         with report_errors():
             check_name(config)
@@ -48,6 +49,7 @@ class SweepCallback(Callback):
             if is_search(config.hydra):
                 prepare_search(config)
             jobs = [] if is_search(config.hydra) else list_jobs(config.hydra)
+            check_clips(config, jobs)
             prepare_launcher(config, len(jobs) or config.hydra.sweeper.get("n_trials", sys.maxsize))
             note_command(Path(folder), jobs)
             if jobs:  # Hydra is about to write the same text there, over whatever it finds

@@ -72,10 +72,6 @@ def test_motion_counts_only_visible_pixels():
 def test_bad_input_is_refused():
     image = noise(1)
     flow, mask = still()
-    with pytest.raises(ValueError, match=r"a must lie in \[-1, 1\]"):
-        e_warp(127 * image, image, flow, mask)
-    with pytest.raises(ValueError, match="a must lie"):
-        e_warp(image * math.nan, image, flow, mask)
     with pytest.raises(ValueError, match="mask must be"):
         e_warp(image, image, flow, mask[..., :3])
     with pytest.raises(ValueError, match="b must be"):
@@ -94,3 +90,13 @@ def test_images_in_the_unit_range_get_a_warning_unless_the_range_is_given():
     with pytest.warns(UserWarning, match=r"value_range=\(0, 1\)"):
         e_warp(*unit, *still())
     torch.testing.assert_close(e_warp(*unit, *still(), value_range=(0, 1)), e_warp(a, b, *still()))
+
+
+def test_the_loss_warns_but_goes_on_when_a_model_leaves_the_range():
+    image = noise(1)
+    rendered = (3 * image).requires_grad_()
+    with pytest.warns(UserWarning, match="value_range"):
+        e_warp(rendered, image, *still()).backward()
+    assert (rendered.grad * image).sum() > 0, "the gradient leads back into the range"
+    with pytest.warns(UserWarning, match="value_range"):
+        e_warp(image, image * math.nan, *still())

@@ -48,8 +48,22 @@ def test_the_range_of_the_values_does_not_matter():
     torch.testing.assert_close(WarpError()((255 * unit).round().byte()), expected, rtol=1e-4, atol=0)
     for lowest in (0, -1e-4):
         unit[0, 0, 0, 0] = lowest
-        with pytest.warns(UserWarning, match="value_range"):
+        with pytest.raises(ValueError, match="value_range"):
             WarpError()(unit)
+
+
+def test_a_bright_video_is_refused_only_until_the_range_has_shown():
+    bright = (VIDEO + 1) / 2
+    metric = WarpError()
+    metric.update(torch.zeros_like(VIDEO))
+    with pytest.raises(ValueError, match="value_range"):
+        metric.update(bright)
+    assert metric.pairs.sum() == len(VIDEO) - 1
+    metric.update(VIDEO)
+    metric.reset()
+    assert metric(bright) == WarpError(value_range=(-1, 1))(bright)
+    with pytest.raises(ValueError, match=r"source.*value_range"):
+        metric.update(VIDEO, bright)
 
 
 def test_videos_are_measured_as_people_have_them():

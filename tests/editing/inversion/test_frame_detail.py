@@ -25,6 +25,7 @@ from tempcons.networks.context import Context
 from tempcons.networks.family import load_family, load_generator_file
 from tempcons.networks.render import render_frames
 from tempcons.networks.weights.settings import MOBILE
+from tempcons.run.baselines.controls import half_way
 from tempcons.run.metrics.reconstruction import psnr
 from tempcons.video.clip import read_clip
 
@@ -64,6 +65,13 @@ def greenness(images):
 @torch.no_grad()
 def rendered(generator, codes):
     return generator(codes).clamp(-1, 1)
+
+
+def test_the_damped_control_halves_a_frames_own_detail(latents):
+    own = greenness(rendered(latents.generator, latents.codes))
+    damped = greenness(torch.cat(list(half_way(latents.generator, latents.codes, [0, 0, 0], CPU))).clamp(-1, 1))
+    assert damped[0] == pytest.approx(own[0], abs=0.01)
+    assert (damped[1] - own[0]) / (own[1] - own[0]) == pytest.approx(0.5, abs=0.1)
 
 
 def test_what_one_frame_shows_is_rendered_in_that_frame_alone(aligned, latents, context):

@@ -1,15 +1,18 @@
-"""The two controls lower the warping error in trivial ways, and leave static content unchanged."""
+"""The controls lower the warping error in trivial ways, and leave static content unchanged."""
 
 from dataclasses import replace
 
 import numpy as np
+import pytest
 import torch
 from small_family import small_context
 from tiny import FRAMES, tiny_edited, tiny_recipe
 from torch import Tensor
 
+from tempcons import compose
 from tempcons.base.frames import Frames, to_frames
 from tempcons.consistency.driver import Phases
+from tempcons.errors import ConfigError
 from tempcons.networks.flow import DISFlow
 from tempcons.run.baselines.controls import controls, flow_warped_mean, smooth_codes
 
@@ -78,7 +81,33 @@ def test_the_controls_get_the_warp_that_the_result_gets(tmp_path):
     recipe = tiny_recipe(residual_motion=True)
     plain = controls(edited, replace(recipe, residual_motion=False), context)
     warped = controls(edited, recipe, context)
-    assert warped.keys() == plain.keys() == {"smoothed_codes", "flow_warped_mean"}
+    assert warped.keys() == plain.keys() == {"smoothed_codes", "flow_warped_mean", "frozen", "damped"}
     for name, frames in warped.items():
         before = plain[name]
         assert frames.digest == Phases.of(edited, recipe, context).moved(before)[0].digest != before.digest
+
+
+def test_each_scene_is_frozen_at_one_frame_and_damped_half_way_towards_it(tmp_path):
+    edited = replace(tiny_edited(), scenes=(range(2), range(2, FRAMES)))
+    videos = controls(edited, None, small_context(tmp_path))
+    stills = [1, 1, 2, 2, 2]
+    assert np.array_equal(videos["frozen"].array, edited.frames.array[stills])
+    expected = to_frames(edited.generator(edited.codes.lerp(edited.codes[stills], 0.5)).detach())
+    np.testing.assert_allclose(videos["damped"].array.astype(int), expected, atol=1)
+
+
+def test_only_the_frozen_control_is_measured_although_nothing_moves(tmp_path):
+    edited = tiny_edited()
+    context = small_context(tmp_path)
+    frozen = controls(edited, None, context)["frozen"]
+    measurements = Phases.of(edited, tiny_recipe(), context).measurements
+    table = measurements.table({"frozen": frozen, "theirs": frozen}, controls=["frozen"])
+    assert table["frozen"].summary["e_warp"] == pytest.approx(0, abs=1e-6)
+    assert table["theirs"].summary["e_warp"] is None
+
+
+def test_a_baseline_may_be_called_damped_unless_the_controls_are_measured(tmp_path):
+    baseline = f"+baselines.damped={tmp_path}"
+    assert list(compose(baseline).baselines) == ["damped"]
+    with pytest.raises(ConfigError, match="damped"):
+        compose(baseline, "metrics.controls=true")

@@ -74,8 +74,17 @@ def test_a_frozen_video_has_neither_motion_nor_blinks(blinking):
     source = blinking.aligned.frames
     videos = {"same": source, "frozen": source.select([30] * len(source))}
     kept = kept_motion(videos, source, blinking, [(t, t + 1) for t in range(15)])
-    assert kept["same"] == pytest.approx({"followed": 1, "blinks": 1})
-    assert kept["frozen"] == pytest.approx({"followed": 0, "blinks": 0}, abs=0.1)
+    assert (kept["same"]["followed"], kept["same"]["blinks"]) == pytest.approx((1, 1))
+    assert (kept["frozen"]["followed"], kept["frozen"]["blinks"]) == pytest.approx((0, 0), abs=0.1)
+
+
+def test_a_frozen_face_has_no_lip_motion(tmp_path):
+    talking = track(shared_clip("people/speaker.mp4"), 20, tmp_path)
+    source = talking.aligned.frames
+    videos = {"same": source.select(range(len(source))), "frozen": source.select([4] * len(source))}
+    kept = kept_motion(videos, source, talking, [(0, 1)])
+    assert kept["same"]["lip_motion"] == pytest.approx(1)
+    assert kept["frozen"]["lip_motion"] < 0.1
 
 
 def test_half_the_motion_is_half_followed_and_a_clip_may_have_no_blink(talking):

@@ -101,11 +101,11 @@ def test_a_styles_curves_and_last_screen_show_the_result_after_the_motion_step(q
     second_flow = "family.second_flow={_target_:tempcons.FarnebackFlow}"
     ended = train([*quick, *settings, second_flow], capsys, tmp_path)
     folder = tmp_path / "outputs" / "latest"
-    last = pd.read_csv(folder / "curves.csv").iloc[-1]
+    *_, moved, last = pd.read_csv(folder / "curves.csv").to_dict("records")
     summary = read_run(folder).summary
-    assert last["val/after_refit"] == 1
+    assert moved["val/after_refit"] == last["val/table"] == 1
     for name in ("e_warp", "e_warp_lai2018", "lpips", "sharpness"):  # this clip is so short that all pairs are sampled
-        assert last[f"val/{name}"] == pytest.approx(summary[name], rel=1e-4)
+        assert [moved[f"val/{name}"], last[f"val/{name}"]] == pytest.approx(2 * [summary[name]], rel=1e-4)
     assert metrics_of(folder)["moved"]["second_flow"], "the table must not reuse the validation, which lacks this flow"
     shown = dict(re.findall(r"^(\w.*?)  +(\d+\.\d\d)  ", ended.out, re.MULTILINE))
     videos = ("source_alone", "direct", "phase1", "phase2", "warp_alone", "moved")

@@ -89,6 +89,14 @@ def test_a_failing_clip_stops_nothing_and_an_added_one_joins_the_sweep(command, 
     assert [config.clip.path for config in ran] == [*CLIPS, "my clips/${new}.mp4"]
 
 
+def test_missing_clips_are_all_named_before_the_first_job(command, ran):
+    typed = command("-m clip.path=gone.mp4,demo,lost.mp4 seed=0,1", code=1).err
+    assert "gone.mp4, lost.mp4" in typed
+    chosen = command("-m clip=demo,people/fringe,people/lively", code=1).err
+    assert "data/people/fringe.mp4, data/people/lively.mp4" in chosen
+    assert not ran
+
+
 def test_a_set_may_not_depend_on_a_swept_setting(command, tmp_path):
     write(tmp_path, {"set0/a.mp4": "video", "set1/b.mp4": "video"})
     assert "depends on seed, which is swept" in command("-m clip.path=set${seed} seed=0,1", code=1).err
