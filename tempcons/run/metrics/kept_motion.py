@@ -121,7 +121,10 @@ def _mouth_gaps(frames: Frames, geometry: Geometry) -> np.ndarray:
     network = mesh.load_face_mesh()
 
     def points_of(index: int) -> np.ndarray:
-        return network(_read(frames, index), mesh.face_window(geometry.in_crop(index, SIZE)))[0]
+        image = _read(frames, index)
+        # The source's window follows the source's chin, which would show as motion. So the mesh gets its own.
+        rough, _ = network(image, mesh.face_window(geometry.in_crop(index, SIZE)))
+        return network(image, mesh.face_window(rough))[0]
 
     return mesh.opening(np.stack(list(in_threads(points_of, range(len(frames))))), mesh.INNER_LIPS)
 

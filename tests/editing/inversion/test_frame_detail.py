@@ -68,8 +68,9 @@ def rendered(generator, codes):
 
 
 def test_the_damped_control_halves_a_frames_own_detail(latents):
-    own = greenness(rendered(latents.generator, latents.codes))
-    damped = greenness(torch.cat(list(half_way(latents.generator, latents.codes, [0, 0, 0], CPU))).clamp(-1, 1))
+    own = greenness(rendered(latents.generator, latents.codes)).tolist()
+    images = torch.cat(list(half_way(latents.generator, latents.codes, [0, 0, 0], CPU)))
+    damped = greenness(images.clamp(-1, 1)).tolist()
     assert damped[0] == pytest.approx(own[0], abs=0.01)
     assert (damped[1] - own[0]) / (own[1] - own[0]) == pytest.approx(0.5, abs=0.1)
 
