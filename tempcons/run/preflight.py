@@ -94,16 +94,14 @@ def without_downloads(config: Config) -> Iterator[None]:
     for item in map(registry.entry, dict.fromkeys(names)):
         if item.when_needed and not item.is_on_machine:
             print(f"a run would download {item.name}: {item.what} ({item.licence})")
-    token = IS_DRY_RUN.set(True)
     try:
-        yield
+        with IS_DRY_RUN.set(True):
+            yield
     except TempconsError as error:
         missing = error.__cause__ or error  # a missing demo clip is reported as an error of the input
         if isinstance(missing, MissingWeightsError) and all(registry.entry(n).when_needed for n in missing.names):
             raise NotCachedError("weights") from error
         raise
-    finally:
-        IS_DRY_RUN.reset(token)
 
 
 def family_for_styles(config: Config, device: torch.device) -> FamilyConfig:

@@ -103,9 +103,9 @@ def claim_folder(folder: Path, inputs: Iterable[Path] = (), makes_room: bool = F
         with suppress(FileNotFoundError):
             shutil.rmtree(claim.staging)
         claim.staging.mkdir()
-        token = _current.set(claim)
         try:
-            yield claim
+            with _current.set(claim):
+                yield claim
         except BaseException:
             if claim.published or os.listdir(claim.folder) == [STATE]:
                 with suppress(OSError, ConfigError):  # the run's own error says more
@@ -114,7 +114,6 @@ def claim_folder(folder: Path, inputs: Iterable[Path] = (), makes_room: bool = F
         else:
             claim._publish_all()
         finally:
-            _current.reset(token)
             shutil.rmtree(claim.staging, ignore_errors=True)
 
 

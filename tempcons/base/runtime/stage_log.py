@@ -31,12 +31,8 @@ def logged_stage(name: str, note: str | Callable[[], str] = "") -> Iterator[None
         return
     events: set[type[Event]] = set()
     began = time.monotonic()
-    token = _is_in_stage.set(True)
-    try:
-        with subscribe(lambda event: events.add(type(event))):
-            yield
-    finally:
-        _is_in_stage.reset(token)
+    with _is_in_stage.set(True), subscribe(lambda event: events.add(type(event))):
+        yield
     is_cached = StageReused in events and StageStarted not in events
     outcome = "from the cache" if is_cached else f"done in {time.monotonic() - began:.0f} s"
     log.info("%s: %s%s", name, outcome, note and f" ({note() if callable(note) else note})")
