@@ -18,14 +18,13 @@ def track[Item](iterable: Iterable[Item], description: str, total: int | None = 
     """Yield the ``total`` items of ``iterable``, and show the progress and the time left."""
     if total is None and isinstance(iterable, Sized):
         total = len(iterable)
-    if total:
-        iterable = _with_events(iterable, total)
+    iterable = _reported(iterable, description, total, logs=not sys.stderr.isatty())
     if sys.stderr.isatty():
         import rich.progress  # lazy: slow to import
         from rich.console import Console
 
         return rich.progress.track(iterable, description, total, console=Console(stderr=True), transient=True)
-    return _with_log(iterable, description, total)
+    return iterable
 
 
 @shared_context
@@ -43,22 +42,15 @@ def show_progress() -> Iterator[None]:
         yield
 
 
-def _with_events[Item](iterable: Iterable[Item], total: int) -> Iterator[Item]:
-    emitted_s = time.monotonic()
+def _reported[Item](iterable: Iterable[Item], description: str, total: int | None, logs: bool) -> Iterator[Item]:
+    started_s = logged_s = emitted_s = time.monotonic()
     for done, item in enumerate(iterable, start=1):
         # Before the item is yielded, because a consumer that counts the items never resumes after the last one.
-        if done == total or (done < total and time.monotonic() - emitted_s >= EMIT_EVERY_S):
+        if done == total or (done < (total or 0) and time.monotonic() - emitted_s >= EMIT_EVERY_S):
             emitted_s = time.monotonic()
-            emit(LoopProgress(done, total))
+            emit(LoopProgress(done, total or 0))
         yield item
-
-
-def _with_log[Item](iterable: Iterable[Item], description: str, total: int | None) -> Iterator[Item]:
-    started_s = logged_s = time.monotonic()
-    for done, item in enumerate(iterable, start=1):
-        yield item
-        now_s = time.monotonic()
-        if now_s - logged_s >= LOG_EVERY_S:
-            logged_s = now_s
-            left = f" of {total}, {(now_s - started_s) / done * (total - done):.0f} s left" if total else ""
+        if logs and time.monotonic() - logged_s >= LOG_EVERY_S:
+            logged_s = time.monotonic()
+            left = f" of {total}, {(logged_s - started_s) / done * (total - done):.0f} s left" if total else ""
             log.info("%s: %d%s", description, done, left)
