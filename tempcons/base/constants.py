@@ -1,10 +1,12 @@
 """Constant tensors that stay on a GPU. Each copy from the host would make the CPU wait until the GPU is idle."""
 
 from collections.abc import Callable, Hashable
-from functools import lru_cache
+from functools import lru_cache, partial
 
 import torch
 from torch import Tensor
+
+_exactly = partial(torch.tensor, dtype=torch.float64)
 
 
 def constant(values: tuple, like: Tensor) -> Tensor:
@@ -15,10 +17,6 @@ def constant(values: tuple, like: Tensor) -> Tensor:
 def computed_constant(compute: Callable[..., Tensor], *arguments: Hashable, like: Tensor) -> Tensor:
     """Like :func:`constant`, for the tensor that ``compute(*arguments)`` returns on the CPU."""
     return _on_gpu(compute, arguments, like.device, like.dtype) if like.is_cuda else compute(*arguments).to(like)
-
-
-def _exactly(values: tuple) -> Tensor:
-    return torch.tensor(values, dtype=torch.float64)
 
 
 @lru_cache(256)

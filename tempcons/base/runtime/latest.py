@@ -32,11 +32,7 @@ def point_latest(folder: Path, root: Path) -> None:
 
 def is_link(path: Path) -> bool:
     """Return whether a path is a symbolic link or a junction. ``Path.is_symlink`` doesn't know junctions."""
-    try:
-        path.readlink()
-    except OSError, ValueError:
-        return False
-    return True
+    return path.is_symlink() or path.is_junction()
 
 
 def leads_to_run(link: Path) -> bool:

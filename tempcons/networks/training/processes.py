@@ -6,10 +6,13 @@ import sys
 import warnings
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
+from logging.handlers import QueueHandler
 from multiprocessing import Pipe, get_all_start_methods, get_start_method, set_start_method
 from multiprocessing.connection import Connection
 from multiprocessing.reduction import ForkingPickler
 from threading import Thread
+from types import SimpleNamespace
 from typing import Any, Literal
 
 import torch
@@ -38,15 +41,6 @@ class TrainingProcessError(Exception):
     """The first unexpected error among the processes of ``trainer.devices``. The others then fail because of it."""
 
 
-class _PipeHandler(logging.Handler):
-    def __init__(self, pipe: Connection) -> None:
-        super().__init__()
-        self.pipe = pipe
-
-    def emit(self, record: logging.LogRecord) -> None:
-        self.pipe.send((record.name, record.levelno, record.getMessage()))
-
-
 class SpawnedDDP(DDPStrategy):
     """DDP in processes that are spawned just for the fit. Lightning's default would rerun the whole program.
 
@@ -71,7 +65,7 @@ class SpawnedDDP(DDPStrategy):
             logging.getLogger(name).setLevel(logging.WARNING)
         logging.getLogger("pytorch_lightning.profilers").setLevel(logging.INFO)  # a report that the user asked for
         PACKAGE_LOG.setLevel(logging.INFO)
-        PACKAGE_LOG.addHandler(_PipeHandler(self.pipe))
+        PACKAGE_LOG.addHandler(QueueHandler(SimpleNamespace(put_nowait=self.pipe.send)))
         if self.keeps_memory:  # as the parent does
             keep_freed_memory()
         super().setup_environment()
@@ -133,11 +127,7 @@ def _reduce_by_value(tensor: Tensor) -> tuple[Any, tuple]:
     copy = tensor.detach().to("meta" if tensor.is_meta else "cpu", copy=True)  # a view would bring its whole storage
     file = io.BytesIO()
     torch.save(copy, file)
-    return _load_tensor, (file.getvalue(),)
-
-
-def _load_tensor(data: bytes) -> Tensor:
-    return torch.load(io.BytesIO(data), weights_only=True)
+    return partial(torch.load, weights_only=True), (io.BytesIO(file.getvalue()),)
 
 
 class _PipedBatch(dict[str, Tensor]):
@@ -187,8 +177,7 @@ def relay_messages(strategy: Strategy) -> Iterator[None]:
             elif isinstance(message, Event):
                 emit(message)
             else:
-                name, level, text = message
-                logging.getLogger(name).log(level, "%s", text)
+                logging.getLogger(message.name).log(message.levelno, "%s", message.getMessage())
 
     thread = Thread(target=relay, daemon=True)
     thread.start()

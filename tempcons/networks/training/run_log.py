@@ -23,7 +23,7 @@ PHASES = ("phase1", "phase2")
 Rows = Sequence[Mapping[str, float]]
 
 
-class RunLog:
+class RunLog(ExitStack):
     """Feeds the loggers of one run. If the run fails, they are still closed, and told so.
 
     Args:
@@ -33,6 +33,7 @@ class RunLog:
     """
 
     def __init__(self, loggers: Sequence[Component], folder: Path, settings: dict[str, Any]) -> None:
+        super().__init__()
         self.folder = folder
         self.id = str(folder)
         self.points: dict[tuple[str, float], dict[str, float]] = {}  # the curve's points, by phase and step in it
@@ -50,13 +51,7 @@ class RunLog:
                     reserve_in(folder, *(f"{subfolder}/{name}" for name in LOGGER_FILES))
                 logger.log_hyperparams(settings)
             stack.enter_context(subscribe(self._on_event))
-            self._resources = stack.pop_all()
-
-    def __enter__(self) -> RunLog:
-        return self
-
-    def __exit__(self, *error: Any) -> None:
-        self._resources.__exit__(*error)
+            self.push(stack.pop_all())
 
     def _on_event(self, event: Event) -> None:
         if not isinstance(event, CurvePoint | EpochPoint) or event.run != self.id:
