@@ -17,7 +17,6 @@ from hydra._internal.core_plugins import file_config_source
 from hydra._internal.core_plugins.basic_sweeper import BasicSweeper
 from hydra._internal.sources_registry import SourcesRegistry
 from hydra._internal.utils import get_args_parser
-from hydra.core.config_loader import ConfigLoader
 from hydra.core.config_search_path import SearchPathQuery
 from hydra.core.config_store import ConfigStore
 from hydra.core.default_element import GroupDefault
@@ -84,11 +83,13 @@ def register_file_source() -> None:
 
 
 @contextmanager
-def private_hydra(folder: Path) -> Iterator[ConfigLoader]:
+def private_hydra(folder: Path, others: Sequence[Path] = ()) -> Iterator[ConfigLoaderImpl]:
     """Initialise Hydra for a folder of configs, without disturbing a caller that is a Hydra application itself.
 
     This swaps the private table of singletons. ``Singleton.get_state`` would copy them instead, so the caller's
     references to its own config store would be stale afterwards.
+
+    It yields the private loader. Only that one can be given ``others`` to search, and reads a single file.
     """
     with _lock:
         plugins = Plugins.instance()  # discovering them fills the store and the registry, once per process
@@ -101,7 +102,10 @@ def private_hydra(folder: Path) -> Iterator[ConfigLoader]:
             SourcesRegistry.instance().types.update(sources)
             register_file_source()
             hydra.initialize_config_dir(str(folder), version_base=None)
-            yield GlobalHydra.instance().config_loader()
+            search_path = GlobalHydra.instance().config_loader().get_search_path()
+            for other in others:  # Hydra expects its schemas last
+                search_path.prepend("command-line", f"file://{other}", SearchPathQuery("schema"))
+            yield ConfigLoaderImpl(search_path)
         finally:
             Singleton._instances = previous
 
@@ -114,24 +118,15 @@ def compose_privately(name: str | None, overrides: Sequence[str], with_hydra: bo
 
 def compose_for_flags(flags: argparse.Namespace) -> DictConfig:
     """Compose the configuration of a command line as ``hydra.main`` would, with Hydra's section."""
-    with _loader(Path(flags.config_path or CONF), [flags.config_dir] if flags.config_dir else []) as loader:
+    with private_hydra(Path(flags.config_path or CONF), [flags.config_dir] if flags.config_dir else []) as loader:
         return loader.load_configuration(flags.config_name or "config", flags.overrides, RunMode.RUN)
-
-
-@contextmanager
-def _loader(primary_folder: Path, folders: Sequence[Path]) -> Iterator[ConfigLoaderImpl]:
-    """Yield the private loader. Only it can be given further ``folders`` to search, and reads a single file."""
-    with private_hydra(primary_folder) as public:
-        for folder in folders:  # Hydra expects its schemas last
-            public.get_search_path().prepend("command-line", f"file://{folder}", SearchPathQuery("schema"))
-        yield ConfigLoaderImpl(public.get_search_path())
 
 
 def read_sources(
     primary: Path, overrides: Sequence[str], folders: Sequence[Path]
 ) -> tuple[list[ConfigFile], list[tuple[str, Any]]]:
     """Return what Hydra merges, in order: the files, and the overrides' settings."""
-    with _loader(primary.parent, folders) as loader:
+    with private_hydra(primary.parent, folders) as loader:
         plan = loader.compute_defaults_list(primary.name, list(overrides), RunMode.RUN)
         files = []
         for default in plan.defaults:
