@@ -135,14 +135,13 @@ def test_the_hydra_requirement_excludes_the_vulnerable_version():
 
 
 @pytest.mark.parametrize(
-    ("load", "spins"), [("0.1 0.1 0.1 1/131 9", True), ("0.1 0.1 0.1 11/131 9", False), ("", False)]
+    ("platform", "percents", "spins"), [("linux", [10, 0], True), ("linux", [100, 0], False), ("darwin", [0, 0], False)]
 )
-def test_threads_spin_only_where_nothing_else_runs(tmp_path, monkeypatch, load, spins):
+def test_threads_spin_only_where_nothing_else_runs(monkeypatch, platform, percents, spins):
     from tempcons.commands import train as command
 
-    if load:
-        (tmp_path / "load").write_text(load, encoding="utf-8")
-    monkeypatch.setattr(command, "LOAD", tmp_path / "load")
+    monkeypatch.setattr("psutil.cpu_percent", lambda interval, percpu: percents)
+    monkeypatch.setattr("sys.platform", platform)
     monkeypatch.setattr("os.nice", lambda by: 0, raising=False)
     settings = {}
     monkeypatch.setattr("os.environ", settings)

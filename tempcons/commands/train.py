@@ -2,13 +2,13 @@
 
 import os
 import sys
-import time
 from argparse import Namespace
 from collections.abc import Sequence
 from contextlib import nullcontext, suppress
 from pathlib import Path
 
 import hydra
+import psutil
 from hydra.core.hydra_config import HydraConfig
 from hydra.types import RunMode
 from omegaconf import Container, DictConfig, OmegaConf
@@ -35,8 +35,7 @@ from tempcons.run.sweep.job import name_after_settings, run_job
 from tempcons.run.sweep.search import Objectives
 
 ROOT_PACKAGE = "_global_"  # Hydra's name for the whole configuration
-LOAD_SAMPLES = 9
-LOAD = Path("/proc/loadavg")  # the fourth field is "running threads/all threads"
+IDLE_CORES = 0.5  # a machine is idle if other programs keep fewer cores busy
 
 _typed_arguments: list[str] = []  # for messages, because Hydra gets a translation of them
 
@@ -115,13 +114,8 @@ def spin_if_idle() -> None:
 
     Waking a thread costs a quarter of a training step or more. On a busy machine, spinning costs more than that.
     """
-    with suppress(OSError):  # only Linux has this file
-        idle_samples = 0
-        for _ in range(LOAD_SAMPLES):  # sample repeatedly: the parent shell may still be running
-            idle_samples += LOAD.read_text(encoding="utf-8").split()[3].startswith("1/")
-            time.sleep(0.01)
-        if idle_samples > LOAD_SAMPLES / 2 and not os.nice(0):
-            os.environ.setdefault("GOMP_SPINCOUNT", "10000")  # read when torch loads
+    if sys.platform == "linux" and not os.nice(0) and sum(psutil.cpu_percent(0.1, percpu=True)) < 100 * IDLE_CORES:
+        os.environ.setdefault("GOMP_SPINCOUNT", "10000")  # read when torch loads
 
 
 def main(arguments: Sequence[str]) -> None:
