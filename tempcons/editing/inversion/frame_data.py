@@ -1,8 +1,10 @@
 """Selection and loading of the aligned frames that the inversion is fitted to."""
 
+from typing import Any
+
 import torch
 from torch import Tensor
-from torch.utils.data import DataLoader, Dataset, DistributedSampler
+from torch.utils.data import DataLoader, DistributedSampler
 
 from tempcons.base.frames import Frames
 
@@ -12,31 +14,18 @@ SIMILARITY_RADIUS = 0.7  # frames count as similar within this distance of their
 MAX_REPEATS = 4  # a rare frame is sampled at most this many times as often as a common one
 
 
-class FrameDataset(Dataset):
-    """Pairs of a per-frame value, such as the code, and the frame; the clip is repeated ``repeats`` times."""
-
-    def __init__(self, values: Tensor, frames: Frames, repeats: int) -> None:
-        self.values = values
-        self.frames = frames
-        self.repeats = repeats
-
-    def __len__(self) -> int:
-        return len(self.frames) * self.repeats
-
-    def __getitem__(self, index: int) -> tuple[Tensor, Tensor]:
-        position = index % len(self.frames)
-        return self.values[position], self.frames.images([position])[0]
-
-
 def frame_loader(values: Tensor, frames: Frames, batch: int, seed: int) -> DataLoader:
-    """Return a loader whose order depends only on seed and epoch; an epoch has about ``EPOCH_STEPS`` batches.
+    """Return a loader of a per-frame value, such as the code, and the frame.
 
-    Args:
-        values: (T, ...), one for each frame.
+    Its order depends only on seed and epoch. An epoch has about ``EPOCH_STEPS`` batches.
     """
-    data = FrameDataset(values, frames, max(1, round(EPOCH_STEPS * batch / len(frames))))
-    sampler: DistributedSampler = DistributedSampler(data, num_replicas=1, rank=0, seed=seed)
-    return DataLoader(data, batch, sampler=sampler, drop_last=len(data) > batch)
+
+    def load(chosen: list[int]) -> tuple[Tensor, Tensor]:
+        return values[chosen], frames.images(chosen)
+
+    positions: Any = list(range(len(frames))) * max(1, round(EPOCH_STEPS * batch / len(frames)))
+    sampler: DistributedSampler = DistributedSampler(positions, num_replicas=1, rank=0, seed=seed)
+    return DataLoader(positions, batch, sampler=sampler, collate_fn=load, drop_last=len(positions) > batch)
 
 
 def farthest_point_sample(values: Tensor, count: int) -> list[int]:
