@@ -68,19 +68,12 @@ def fit_colours(picture: np.ndarray, frame: np.ndarray, is_face: np.ndarray, val
     matrix = np.zeros((7, 3))
     for iteration in range(IRLS_ITERATIONS if prior[is_seed].any() else 0):
         errors = np.linalg.norm(terms @ matrix - change, axis=1)
-        typical = _weighted_median(errors[is_seed], prior[is_seed])
+        typical = np.quantile(errors[is_seed], 0.5, weights=prior[is_seed], method="inverted_cdf")
         tukey = (1 - (errors / (4 * typical + 1)) ** 2).clip(0) ** 2
         weights = prior * (is_seed | (iteration >= IRLS_ITERATIONS // 2)) * tukey
         weighted = terms.T * (weights / weights.sum())
         matrix = np.linalg.solve(weighted @ terms + RIDGE * np.eye(7), weighted @ change)
     return matrix.astype(np.float32)
-
-
-def _weighted_median(values: np.ndarray, weights: np.ndarray) -> float:
-    """Return the smallest of the values (N,) at which their cumulative weight reaches half of the total."""
-    order = np.argsort(values)
-    cumulative = np.cumsum(weights[order], dtype=np.float64)
-    return values[order[np.searchsorted(cumulative, cumulative[-1] / 2)]]
 
 
 def recolour(picture: np.ndarray, matrix: np.ndarray) -> np.ndarray:
