@@ -1,12 +1,10 @@
 """The result of an inversion."""
 
 from dataclasses import dataclass, replace
-from functools import cached_property
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from tempcons.base.cache import make_key
 from tempcons.base.frames import Positions
 
 if TYPE_CHECKING:  # settings are checked before PyTorch is loaded
@@ -22,11 +20,6 @@ class Latents:
     codes: Tensor
     frame_ids: np.ndarray
     generator: ImageGenerator
-
-    @cached_property
-    def key(self) -> str:
-        """A digest of the contents of all fields."""
-        return make_key("latents", {"fields": self})
 
     def select(self, positions: Positions) -> Latents:
         """Return the codes at these positions."""

@@ -11,7 +11,7 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from tempcons.base.cache import Cache, make_key
+from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames, to_frames
 from tempcons.compositing.reference_frames import select_references
 from tempcons.compositing.settings import StitchConfig
@@ -84,7 +84,7 @@ class FrameEditor:
 
         def render(layer: PlannedLayer) -> PhaseResults:
             index = current if layer.spec.kind == "replacement" else best
-            key = make_key("edit", {"edit": repr(layer.edit.parts), "latents": person.latents.key, "frame": index})
+            key = layer.edit.parts, person.aligned.frame_ids[index]
             return PhaseResults(self._cached("edit", key, lambda: self._direct_edit(person, index, layer.edit)))
 
         clip = self.person.clip.select(np.flatnonzero(self.person.clip.frame_ids == frame_id))
