@@ -33,10 +33,6 @@ class Aligned:
         edges = np.searchsorted(self.frame_ids, self.cuts).tolist()
         return [range(start, stop) for start, stop in pairwise([0, *edges, len(self.frame_ids)]) if start < stop]
 
-    def at(self, frame_ids: np.ndarray) -> Aligned:
-        """Return the crops with these frame ids."""
-        return self.select(np.searchsorted(self.frame_ids, frame_ids))
-
     def select(self, positions: Positions) -> Aligned:
         """Return the crops at these positions."""
         tracked = {name: getattr(self, name)[positions] for name in ("frame_ids", "landmarks", "quads", "found")}

@@ -7,7 +7,7 @@ import numpy as np
 
 from tempcons.faces import mesh
 from tempcons.faces.crop import five_landmarks
-from tempcons.faces.pose import Pose, PoseFitter, fit_pose
+from tempcons.faces.pose import PoseFitter, fit_pose
 from tempcons.networks.weights.arrays import asset_path, load_arrays
 
 # The rings' sizes relative to the outline. A beard extends to the first ring, and displacements end at the second.
@@ -32,12 +32,9 @@ class Template:
         """A bool mask (F,) of the triangles that don't belong to the rings."""
         return self.triangles.max(axis=1) < mesh.POINTS
 
-    def pose_of(self, points: np.ndarray) -> Pose:
-        """Estimate the head pose of a mesh (468, 3)."""
-        return self._pose_fitter(points)
-
     @cached_property
-    def _pose_fitter(self) -> PoseFitter:
+    def pose_of(self) -> PoseFitter:
+        """The function that estimates the head pose of a mesh (468, 3)."""
         return PoseFitter(self.shape, self.rigid)
 
     def distances_to(self, indices: np.ndarray | list[int]) -> np.ndarray:

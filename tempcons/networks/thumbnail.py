@@ -8,7 +8,7 @@ of the codes.
 import torch
 from torch import Tensor, nn
 
-from tempcons.networks.generator import EqualLinear, Features
+from tempcons.networks.generator import EqualLinear
 from tempcons.networks.mobile_stylegan import MobileStyleGAN, SeparableConv, ToBands, inverse_haar
 
 SIZE, FEATURE_SIZE = 128, 32  # the sides in px of the images, and of the features that they are rendered from
@@ -49,16 +49,7 @@ class Thumbnails(nn.Module):
 
     def synthesis(self, w: Tensor) -> Tensor:
         """Render images (B, 3, SIZE, SIZE) from codes (B, L, D)."""
-        return self.synthesis_from(self.features(w, FEATURE_SIZE), w)
-
-    def features(self, w: Tensor, size: int) -> Features:
-        """Compute the generator's features of codes (B, L, D) at ``size`` px, at most ``FEATURE_SIZE``."""
-        return self.generator.features(w, size)
-
-    def synthesis_from(self, features: Features, w: Tensor) -> Tensor:
-        """Render the images of :meth:`synthesis` from intermediate features."""
-        images: Tensor = self.head(*self.generator.features(w, FEATURE_SIZE, features), w)
-        return images
+        return self.head(*self.generator.features(w, FEATURE_SIZE), w)
 
     def render_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:
         """Render a window (B, 3, h, w) of the images of :meth:`synthesis`."""

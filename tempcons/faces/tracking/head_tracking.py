@@ -46,15 +46,10 @@ class HeadTracker:
         self.parser = parser
         self.fps = fps
         self.lag = lag
-        self._smoother = MeshSmoother()
+        self.smoother = MeshSmoother()
         self._buffered = deque[_Observation]()
         self._recent = deque[_Observation](maxlen=MASK_RADIUS)
         self._last_centre: np.ndarray | None = None  # face centre of the last released head
-
-    @property
-    def prediction(self) -> np.ndarray:
-        """The expected mesh (468, 3) in the next frame; valid after the first detection."""
-        return self._smoother.latest
 
     def add(self, detection: MeshDetection, neighbours: Neighbours | None = None) -> list[Head]:
         """Add the next frame, and return the head of the frame ``lag`` frames earlier, if there is one."""
@@ -80,7 +75,7 @@ class HeadTracker:
             step = track_step(images, (old.quad, shifted), old.measurement, measurement, old.masks[..., 0])
         for old in self._recent:
             _blend_masks(old, new)
-        self._smoother.add(measurement, step)
+        self.smoother.add(measurement, step)
         self._buffered.append(new)
         self._recent.append(new)
         return self._release(len(self._buffered) - self.lag)
@@ -92,7 +87,7 @@ class HeadTracker:
     def _release(self, count: int) -> list[Head]:
         if count <= 0:
             return []
-        meshes = self._smoother.release(count)
+        meshes = self.smoother.release(count)
         heads = []
         rigid = load_template().rigid
         centres = [rigid @ points[:, :2] / rigid.sum() for points in islice(meshes, count + 1)]

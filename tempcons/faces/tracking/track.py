@@ -49,7 +49,7 @@ class Track:
         """Find the face in the next frame; ``faces`` returns the detections that belong to no other track."""
         last = self.last.measurement
         self._age = self._age + 1
-        seed = self.output[1].prediction if self.missed and self.output else last.points + self._shift
+        seed = self.output[1].smoother.latest if self.missed and self.output else last.points + self._shift
         skips_mirror = self._age % MIRROR_INTERVAL and last.confidence > CONFIDENT
         new = detect_mesh(frame, seed, recent=last if skips_mirror else None)
         is_seen = new.presence > MIN_PRESENCE

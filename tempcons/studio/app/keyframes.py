@@ -36,11 +36,6 @@ def painted_canvas(session: Session, frame_id: int, painting: Baked | None) -> b
     return encode_frame(session.clip, frame_id, frame.pixels)
 
 
-def bake_keyframe(session: Session, picture: Path, earlier: Painting | None) -> Painting:
-    """Bake an edited frame. If its name says which frame it is, only the frames around that one are read."""
-    return _bake(_footage(session, frame_id_in(picture)), picture, earlier)
-
-
 def without_keyframe(session: Session, painting: Painting, frame_id: int) -> Painting | None:
     """Return a painting without the keyframe of one frame; None if that is its only one."""
     pictures = {other: picture for other, picture in painting.pictures.items() if other != frame_id}
@@ -49,11 +44,13 @@ def without_keyframe(session: Session, painting: Painting, frame_id: int) -> Pai
     keyframes = [baked for baked in painting.baked.keyframes if baked.frame_id != frame_id]
     last = list(pictures)[-1]  # baking any remaining picture again merges all remaining keyframes
     earlier = Painting(replace(painting.baked, keyframes=keyframes), pictures)
-    return _bake(_footage(session, last), pictures[last], earlier, (last,))
+    return bake_keyframe(session, pictures[last], earlier, last)
 
 
-def _bake(footage: Footage, picture: Path, earlier: Painting | None, frames: tuple[int, ...] = ()) -> Painting:
-    settings = PaintSettings(footage.settings, frames=frames)
+def bake_keyframe(session: Session, picture: Path, earlier: Painting | None, frame_id: int | None = None) -> Painting:
+    """Bake an edited frame. If ``frame_id`` or its name says which it is, only the frames around that one are read."""
+    footage = _footage(session, frame_id_in(picture) if frame_id is None else frame_id)
+    settings = PaintSettings(footage.settings, frames=() if frame_id is None else (frame_id,))
     baked = bake_pictures(footage, [picture], settings, earlier.baked if earlier else None)
     if len(baked.by_person) > 1:  # a tile belongs to one face
         note = "the paint on other people; give each a picture of their own"

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from tempcons.errors import InputError
-from tempcons.studio.app.chosen_face import MAX_REFINED_FRAMES, box_argument, part_arguments
+from tempcons.studio.app.chosen_face import MAX_REFINED_FRAMES, part_arguments
 from tempcons.studio.app.export import Plan, span_arguments
 from tempcons.studio.app.library import Choice
 from tempcons.studio.app.pictures import Edits
@@ -41,23 +41,18 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
             filters.append(PersonFilter(combine(weighted), place))
     run = None
     if by_run:
+        face = f"align.face={session.workspace.options.only_face}"
         people = ",".join(f"{'+'.join(map(str, choices))}@{place}" for place, choices in by_run.items())
-        run = [f"edit.stack=[{','.join(map(str, by_run['']))}]", _face_argument(session)] if "" in by_run else []
+        run = [f"edit.stack=[{','.join(map(str, by_run['']))}]", face] if "" in by_run else []
         run = run or [f"people=[{people}]"]
         if not is_best:
             run += ["draft=true"]
-        run += span_arguments(span)
+        run = _with_part(session, [*run, *span_arguments(span)])
     labels = [library.label(choice.name) for _, choices in edits for choice in choices]
     layers = [len(choices) for choices in by_run.values()]
     names = {choice.name for choices in by_run.values() for choice in choices}
     styles = [style for name, style in library.styles.items() if name in names]
-    run = None if run is None else _with_part(session, run)
     return Plan(part, run, layers, filters, span, labels, styles, is_compared=is_best and bool(run) and len(part) > 1)
-
-
-def _face_argument(session: Session, place: str = "") -> str:
-    """Return the setting that chooses the face at a place, or else the only face."""
-    return box_argument(place) if place else f"align.face={session.workspace.options.only_face}"
 
 
 def _with_part(session: Session, settings: Sequence[str]) -> list[str]:

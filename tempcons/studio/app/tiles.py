@@ -99,7 +99,7 @@ def read_text(text: str, tiles: Sequence[Tile], chosen: Mapping[str, str]) -> tu
         ConfigError: the text asks for no change, or for one that can't be made.
     """
     by_name = {tile.name: tile for tile in tiles}
-    reading = parse_text(text, edit_names(tiles))
+    reading = parse_text(text, [tile.name for tile in tiles if tile.has_run])
     added = []
     turned_off = []
     for request in reading.requests:
@@ -119,11 +119,6 @@ def tiles_for_text(text: str, tiles: Sequence[Tile], chosen: Mapping[str, str] |
     by_name = {tile.name: tile for tile in tiles}
     reading, _ = read_text(text, tiles, chosen or {})
     return [_tile_for(request, by_name) for request in reading.requests]
-
-
-def edit_names(tiles: Sequence[Tile]) -> list[str]:
-    """Return the names of the tiles that are edits of a run."""
-    return [tile.name for tile in tiles if tile.has_run]
 
 
 def _chosen_for(request: Request, tiles: dict[str, Tile], chosen: Mapping[str, str]) -> list[str]:
