@@ -6,13 +6,11 @@ Source: Kartynnik et al., "Real-time Facial Surface Geometry from Monocular Vide
 Google's, Apache-2.0.
 """
 
-from dataclasses import dataclass
-
 import cv2
 import numpy as np
 
 from tempcons.faces.crop import sample_affine, square_window, transform
-from tempcons.networks.lite import LiteNetwork, load_lite
+from tempcons.networks.lite import load_lite
 
 WEIGHTS = "face-mesh"
 POINTS = 468
@@ -35,33 +33,32 @@ EYE_CORNERS, TEMPLES = [33, 263], [127, 356]  # left and right
 FOREHEAD, NOSE_BRIDGE, NOSE_TIP, CHIN = 10, 168, 1, 152
 
 
-@dataclass(frozen=True)
-class FaceMesh:
-    """The face mesh network. It is thread-safe."""
+def predict(image: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
+    """Predict the points (468, 3) of the face in a window, and the probability that there is a face. Thread-safe.
 
-    network: LiteNetwork
+    Args:
+        image: (H, W, 3) uint8 RGB.
+        window: (2, 3) from :func:`face_window`.
 
-    def __call__(self, image: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
-        """Predict the points (468, 3) of the face in a window, and the probability that there is a face.
+    Raises:
+        WeightsError: the network's file is missing or damaged.
+    """
+    return _infer(window_pixels(image, window), window)
 
-        Args:
-            image: (H, W, 3) uint8 RGB.
-            window: (2, 3) from :func:`face_window`.
-        """
-        return self._infer(window_pixels(image, window), window)
 
-    def with_mirror(self, image: np.ndarray, window: np.ndarray) -> list[tuple[np.ndarray, float]]:
-        """Predict for the window and for its mirror image, where each point lands on its symmetric counterpart."""
-        pixels = window_pixels(image, window)
-        mirrored = np.column_stack([-window[:, 0], window[:, 1], window[:, 2] + INPUT_PX * window[:, 0]])
-        return [self._infer(pixels, window), self._infer(cv2.flip(pixels, 1), mirrored)]
+def predict_with_mirror(image: np.ndarray, window: np.ndarray) -> list[tuple[np.ndarray, float]]:
+    """Predict for the window and for its mirror image, where each point lands on its symmetric counterpart."""
+    pixels = window_pixels(image, window)
+    mirrored = np.column_stack([-window[:, 0], window[:, 1], window[:, 2] + INPUT_PX * window[:, 0]])
+    return [_infer(pixels, window), _infer(cv2.flip(pixels, 1), mirrored)]
 
-    def _infer(self, pixels: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
-        logit, points = sorted(self.network(pixels), key=np.size)
-        points = points.reshape(POINTS, 3).astype(np.float64)
-        in_image = transform(window, points[:, :2])
-        scale = np.linalg.norm(window[:, 0])
-        return np.column_stack([in_image, scale * points[:, 2]]), float(0.5 + 0.5 * np.tanh(logit.item() / 2))
+
+def _infer(pixels: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
+    logit, points = sorted(load_lite(WEIGHTS)(pixels), key=np.size)
+    points = points.reshape(POINTS, 3).astype(np.float64)
+    in_image = transform(window, points[:, :2])
+    scale = np.linalg.norm(window[:, 0])
+    return np.column_stack([in_image, scale * points[:, 2]]), float(0.5 + 0.5 * np.tanh(logit.item() / 2))
 
 
 def window_pixels(image: np.ndarray, window: np.ndarray, side: int = INPUT_PX) -> np.ndarray:
@@ -70,15 +67,6 @@ def window_pixels(image: np.ndarray, window: np.ndarray, side: int = INPUT_PX) -
     matrix = np.column_stack([window[:, :2] / samples, window[:, 2] + window[:, :2].sum(1) / (2 * samples)])
     crop = sample_affine(image, matrix, (side * samples, side * samples))
     return cv2.resize(crop, (side, side), interpolation=cv2.INTER_AREA) * np.float32(1 / 255)
-
-
-def load_face_mesh() -> FaceMesh:
-    """Load the network; it is cached.
-
-    Raises:
-        WeightsError: its file is missing or damaged.
-    """
-    return FaceMesh(load_lite(WEIGHTS))
 
 
 def face_window(points: np.ndarray) -> np.ndarray:

@@ -139,7 +139,7 @@ def detect_mesh(
     seed = map_mesh(image.from_frame, seed)
     image = image.without_captions(seed)
     if is_coarse:
-        seed = mesh.load_face_mesh()(image.pixels, mesh.face_window(seed))[0]
+        seed = mesh.predict(image.pixels, mesh.face_window(seed))[0]
     if recent is None:
         measurement, presence = measure_mesh(image.pixels, seed)
     else:

@@ -87,7 +87,7 @@ def mesh_in_crop(points: np.ndarray, quad: np.ndarray, size: int) -> np.ndarray:
 def measure_mesh(image: np.ndarray, seed: np.ndarray) -> tuple[Measurement, float]:
     """Predict the mesh near ``seed``, averaged over a uint8 image (H, W, 3) and its mirror image, and its presence."""
     template = load_template()
-    (plain, first), (mirrored, second) = mesh.load_face_mesh().with_mirror(image, mesh.face_window(seed))
+    (plain, first), (mirrored, second) = mesh.predict_with_mirror(image, mesh.face_window(seed))
     mirrored = mirrored[template.mirror]
     presence = (first + second) / 2
     points = (plain + mirrored) / 2
@@ -99,7 +99,7 @@ def measure_mesh(image: np.ndarray, seed: np.ndarray) -> tuple[Measurement, floa
 
 def measure_mesh_once(image: np.ndarray, seed: np.ndarray, recent: Measurement) -> tuple[Measurement, float]:
     """Like :func:`measure_mesh` in half the time: the mirror image's effect is taken from a ``recent`` measurement."""
-    points, presence = mesh.load_face_mesh()(image, mesh.face_window(seed))
+    points, presence = mesh.predict(image, mesh.face_window(seed))
     pose = load_template().pose_of(points)
     points = points + pose.scale * recent.asymmetry @ pose.rotation.T  # type: ignore[operator]
     return Measurement(points, min(recent.confidence, presence**4), recent.asymmetry), presence

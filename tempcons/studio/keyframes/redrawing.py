@@ -59,8 +59,8 @@ def undo_redrawing(picture: np.ndarray, frame: np.ndarray, points: np.ndarray, s
 def mesh_motion(picture: np.ndarray, frame: np.ndarray, points: np.ndarray) -> np.ndarray:
     """Fit the mesh in both images, starting from ``points``, and return its offsets (468, 3) from frame to picture."""
     window = mesh.face_window(points)
-    old = mesh.load_face_mesh()(frame.astype(np.uint8), window)[0]
-    new = mesh.load_face_mesh()(picture.astype(np.uint8), window)[0]
+    old = mesh.predict(frame.astype(np.uint8), window)[0]
+    new = mesh.predict(picture.astype(np.uint8), window)[0]
     return new - old
 
 
