@@ -102,7 +102,7 @@ def registered(picture: np.ndarray, frame: np.ndarray, head: Head) -> np.ndarray
 
 def score_lips(heads: list[Head], *videos: list[np.ndarray]) -> dict[str, float]:
     """Compare the lips of our result and of the reference with those of the source, which is the first video."""
-    network = mesh.load_face_mesh()
+    network = mesh.predict
     openings = []
     pixels = []
     lips = np.mean([head.pose.to_head(head.points[mesh.OUTER_LIPS]) for head in heads], axis=0)

@@ -150,7 +150,7 @@ def find_hands(pixels: np.ndarray) -> list[np.ndarray]:
 def label_portraits(folder: Path, teacher: Path, every: int) -> Portraits:
     """Label those of every ``every``-th portrait that show one face and no hand, which would be labelled as face."""
     hair_network = LiteNetwork(teacher.read_bytes())
-    mesh_network = mesh.load_face_mesh()
+    mesh_network = mesh.predict
     initial_mesh = load_template().shape * SIZE / 4 + [SIZE / 2, 0.47 * SIZE, 0]
     images, rows = read_faces(folder, every)
     encoder = load_own_encoder()[0]

@@ -71,7 +71,7 @@ class FaceScorer:
         }
         by_gap = in_threads(partial(self._warp_errors, blurred), FRAME_GAPS.values())
         errors = dict(zip(FRAME_GAPS, by_gap, strict=True))
-        network = mesh.load_face_mesh()
+        network = mesh.predict
         scores = {}
         meshes = {
             name: np.stack(
