@@ -118,13 +118,12 @@ def lip_motion(gaps: np.ndarray, source_gaps: np.ndarray) -> Value:
 
 def _mouth_gaps(frames: Frames, geometry: Geometry) -> np.ndarray:
     """Return the mouth's opening (T,) in face heights."""
-    network = mesh.load_face_mesh()
 
     def points_of(index: int) -> np.ndarray:
         image = _read(frames, index)
         # The source's window follows the source's chin, which would show as motion. So the mesh gets its own.
-        rough, _ = network(image, mesh.face_window(geometry.in_crop(index, SIZE)))
-        return network(image, mesh.face_window(rough))[0]
+        rough, _ = mesh.predict(image, mesh.face_window(geometry.in_crop(index, SIZE)))
+        return mesh.predict(image, mesh.face_window(rough))[0]
 
     return mesh.opening(np.stack(list(in_threads(points_of, range(len(frames))))), mesh.INNER_LIPS)
 
