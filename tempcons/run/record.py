@@ -84,6 +84,7 @@ def now() -> str:
     return datetime.now(UTC).isoformat(timespec="microseconds")
 
 
+@cache
 def affects_result(name: str) -> bool:
     """Return whether a setting or a group can change a run's result."""
     return re.split("[./]", name)[0] not in NOT_IN_KEY

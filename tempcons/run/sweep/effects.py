@@ -3,7 +3,7 @@
 Every ``table`` here is a :func:`~tempcons.run.sweep.tables.jobs_table`.
 """
 
-from itertools import combinations
+from collections.abc import Iterable, Iterator
 
 import numpy as np
 import pandas as pd
@@ -26,8 +26,7 @@ def describe_missing_effects(table: pd.DataFrame) -> list[str]:
     notes = []
     for name in names:
         differences = largest_differences(table, name, [other for other in names if other != name])
-        for values in equal_values(differences, 0 if name == "seed" else TOLERANCE):
-            is_exact = not any(differences[pair] for pair in combinations(values, 2))
+        for values, is_exact in equal_values(differences, 0 if name == "seed" else TOLERANCE):
             subject = name if len(values) == table[name].nunique() else f"Among {','.join(values)}, {name}"
             change = "none of these metrics" if is_exact else f"no metric by more than {TOLERANCE:.0%}"
             notes.append(f"{subject} changed {change}.")
@@ -42,33 +41,46 @@ def _explain_alpha(table: pd.DataFrame) -> list[str]:
     return [f"With alpha={','.join(unreached)}, {ALPHA_UNUSED}"] if len(unreached) > 1 else []
 
 
-def largest_differences(table: pd.DataFrame, name: str, others: list[str]) -> dict[tuple[str, str], float]:
-    """Return the largest relative difference of a metric for each pair of values, where ``others`` are equal."""
-    differences: dict[tuple[str, str], float] = {}
-    order = list(table[name].unique())
-    for _, jobs in table.groupby(others, sort=False) if others else [((), table)]:
-        metrics = jobs.groupby(name)[COMPARED].mean().dropna(how="all")
-        for first, second in combinations(sorted(metrics.index, key=order.index), 2):
-            difference = _relative_difference(metrics.loc[first], metrics.loc[second])
-            differences[first, second] = max(difference, differences.get((first, second), 0.0))
-    return differences
+def largest_differences(table: pd.DataFrame, name: str, others: list[str]) -> Iterator[tuple[str, np.ndarray]]:
+    """Yield each value of a setting, with the largest relative difference of a metric from each earlier value.
+
+    Only jobs that agree in the ``others`` are compared. The difference of two values without such jobs is NaN.
+    """
+    numbers, values = pd.factorize(table[name])
+    contexts = table.groupby(others, sort=False).ngroup().to_numpy() if others else np.zeros_like(numbers)
+    means = table[COMPARED].groupby([contexts, numbers]).mean().dropna(how="all").dropna(how="all", axis=1)
+    metrics = means.to_numpy()
+    contexts, numbers = (means.index.get_level_values(level).to_numpy() for level in (0, 1))
+    starts = np.searchsorted(contexts, contexts)  # the rows from there up to a row are the earlier values beside it
+    for number, value in enumerate(values):
+        largest = np.full(number, np.nan)
+        for row in np.flatnonzero(numbers == number):
+            earlier = slice(starts[row], row)
+            np.fmax.at(largest, numbers[earlier], _relative_differences(metrics[earlier], metrics[row]))
+        yield value, largest
 
 
-def equal_values(differences: dict[tuple[str, str], float], tolerance: float) -> list[list[str]]:
-    """Return the groups of two or more values, each two of which differ by at most the tolerance."""
-    groups: list[list[str]] = []
-    for value in dict.fromkeys(value for pair in differences for value in pair):
-        for group in groups:
-            if all(differences.get((other, value), np.inf) <= tolerance for other in group):
-                group.append(value)
-                break
-        else:
-            groups.append([value])
-    return [group for group in groups if len(group) > 1]
+def equal_values(differences: Iterable[tuple[str, np.ndarray]], tolerance: float) -> list[tuple[list[str], bool]]:
+    """Return the groups of two or more values, each two of which differ by at most the tolerance.
+
+    Each group comes with whether its values don't differ at all.
+    """
+    groups: dict[int, list[str]] = {}
+    inexact = set()
+    group_of = np.zeros(0, dtype=int)  # of each earlier value
+    for value, largest in differences:
+        too_far = np.bincount(group_of, ~(largest <= tolerance), minlength=len(groups) + 1)
+        group = int(too_far.argmin())  # the first one that has no such value; the last one is new, and still empty
+        if largest[group_of == group].any():
+            inexact.add(group)
+        groups.setdefault(group, []).append(value)
+        group_of = np.append(group_of, group)
+    return [(values, group not in inexact) for group, values in groups.items() if len(values) > 1]
 
 
-def _relative_difference(first: pd.Series, second: pd.Series) -> float:
-    if not first.isna().equals(second.isna()):  # only one of the jobs has measured something
-        return np.inf
-    scale = np.maximum(first.abs(), second.abs())
-    return float(((first - second).abs() / scale).fillna(0).max())
+def _relative_differences(others: np.ndarray, own: np.ndarray) -> np.ndarray:
+    """Return the (N,) largest relative differences between the (N, M) metrics of some jobs and the (M,) of one."""
+    with np.errstate(invalid="ignore"):  # both are zero
+        relative = np.abs(others - own) / np.maximum(np.abs(others), np.abs(own))
+    relative[np.isnan(others) != np.isnan(own)] = np.inf  # only one of the jobs has measured that
+    return np.fmax.reduce(relative, axis=1, initial=0)

@@ -11,17 +11,16 @@ import pandas as pd
 from tempcons.consistency.stage_names import SOURCE, STAGES, WARP
 from tempcons.errors import InputError
 from tempcons.run.sweep.clips import clip_columns, describe_earlier_clips
+from tempcons.run.sweep.columns import Notation, heading_of
 from tempcons.run.sweep.results import MOTION_STEP
 from tempcons.run.sweep.study import Study
 from tempcons.run.sweep.summary import (
     SPREAD,
     Section,
     describe_poor_reconstructions,
-    format_spread,
     warnings_on_clips,
     with_columns,
 )
-from tempcons.run.sweep.tables import heading_of
 from tempcons.run.sweep.variants import Variant, group_jobs, has_spread, swept_columns
 
 # Clips differ tenfold in these errors, so each is divided by that of its direct edit before any mean is taken.
@@ -116,8 +115,8 @@ def _means(comparison: MethodComparison, warnings: list[str]) -> Section:
     unit = variants[0].unit
     values = {f"{unit}s": [str(len(variant.metrics)) for variant in variants]}
     for metric in comparison.metrics:
-        column = comparison.rows[metric].rename("change" if metric in ERRORS else metric)  # its name sets the unit
-        values[heading_of(metric)] = [format_spread(variant.metrics[metric], column) for variant in variants]
+        notation = Notation() if metric in ERRORS else Notation.of(comparison.rows[metric])
+        values[heading_of(metric)] = [notation.format(variant.metrics[metric]) for variant in variants]
     title = "With the motion step" if comparison.has_motion_step else "Without the motion step"
     if comparison.settings:
         title += ", for " + " ".join(f"{name}={value}" for name, value in comparison.settings.items())

@@ -13,9 +13,9 @@ from matplotlib.lines import Line2D
 from matplotlib.ticker import PercentFormatter
 
 from tempcons.errors import InputError
+from tempcons.run.sweep.columns import measured_columns
 from tempcons.run.sweep.folders import write_in_sweep
 from tempcons.run.sweep.results import CHANGES
-from tempcons.run.sweep.tables import measured_columns
 from tempcons.run.sweep.variants import (
     COMPARED,
     ONE_SEED,

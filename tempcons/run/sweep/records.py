@@ -5,6 +5,7 @@ import os
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -40,6 +41,7 @@ class Record:
     paths: Texts = field(default_factory=dict)  # the names of the files whose digests are among the values
     sources: dict[str, Texts] = field(default_factory=dict)  # the values that each file or the command line gave
     code: Texts = field(default_factory=dict)  # the digest of each part of the code; empty without a record
+    settings: Mapping[str, Any] = field(default_factory=dict)  # those of its record, as numbers, lists and so on
     result: bytes = b""  # its metrics.json
 
     @classmethod
@@ -114,7 +116,9 @@ def _with_record(record: Record, stored: Mapping[str, Any]) -> Record:
     sources |= record.sources
     sources |= {source: _as_texts(given) for source, given in stored["sources"].items()}
     sources |= {f"{name}={path}": {name: contents[name]} for name, path in paths.items()}
-    return replace(record, values=values, paths=paths, sources=sources, code=stored["code"])
+    return replace(
+        record, values=values, paths=paths, sources=sources, code=stored["code"], settings=stored["settings"]
+    )
 
 
 def _with_manifest(record: Record, run: Path, start: Path | None) -> Record:
@@ -168,4 +172,9 @@ def _as_texts(values: Mapping[str, Any]) -> Texts:
 
 
 def _as_typed(value: Any) -> str:
-    return value if isinstance(value, str) else json.dumps(value).removesuffix(".0")
+    return value if isinstance(value, str) else _as_json(value)
+
+
+@lru_cache(typed=True, maxsize=4096)  # the jobs of a sweep have most of their values in common
+def _as_json(value: float | None) -> str:
+    return json.dumps(value).removesuffix(".0")

@@ -2,13 +2,13 @@
 
 import json
 import shlex
-from collections.abc import Iterator
+from collections.abc import Hashable, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 import pandas as pd
-from omegaconf import DictConfig, OmegaConf
+from omegaconf import OmegaConf
 
 from tempcons.base.settings.quoting import CLIP, program
 from tempcons.base.settings.saved_run import SWEEP_FILE, read_saved_settings
@@ -19,7 +19,6 @@ from tempcons.run.record import used_settings
 from tempcons.run.saved.earlier_releases import saved_domain
 from tempcons.run.sweep.clips import clip_columns
 from tempcons.run.sweep.folders import Folders, as_paths, is_sweep, root_of
-from tempcons.run.sweep.job import METRICS
 from tempcons.run.sweep.study import Study, read_study
 
 # e_warp_2: e_warp with a flow network not used in training.
@@ -104,10 +103,10 @@ def describe_skipped(jobs: pd.DataFrame) -> list[str]:
     return [f"left out {count} {'job' if count == 1 else 'jobs'}: {reason}" for reason, count in reasons.items()]
 
 
-def describe_job(job: pd.Series) -> str:
+def describe_job(job: pd.Series | Mapping[Hashable, Any]) -> str:
     """Format the swept settings in a row of :func:`read_jobs`, as in 'lambda_r=50 alpha=0.04'."""
-    settings = job.drop(["state", "error"]).dropna()
-    return " ".join(f"{name}={value}" for name, value in settings.items())
+    settings = ((name, value) for name, value in job.items() if name not in ("state", "error") and pd.notna(value))
+    return " ".join(f"{name}={value}" for name, value in settings)
 
 
 def read_metrics(folder: Folders, experiment: str | None = None, *, all_clips: bool = False) -> pd.DataFrame:
@@ -144,9 +143,9 @@ def metrics_of(study: Study) -> pd.DataFrame:
         raise InputError("sweep", f"none of {len(jobs)} jobs is finished", remedy)
     of_clips = clip_columns(done)
     rows: list[dict[str, Any]] = []
-    for name, job in done.iterrows():
-        settings = describe_job(job.drop([*SETTINGS_WITH_COLUMNS, *of_clips], errors="ignore"))
-        rows += job_rows(study, str(name), settings)
+    swept = done.drop(columns=[*SETTINGS_WITH_COLUMNS, *of_clips], errors="ignore")
+    for name, job in swept.to_dict("index").items():
+        rows += job_rows(study, str(name), describe_job(job))
     metrics = pd.DataFrame(rows)
     if of_clips:
         metrics["clip"] = metrics.job.map(done[of_clips[0]]).fillna(metrics["clip"])
@@ -157,29 +156,28 @@ def metrics_of(study: Study) -> pd.DataFrame:
 
 def job_rows(study: Study, job: str, settings: str) -> Iterator[dict[str, Any]]:
     """Yield one row of :func:`read_metrics` for each method in a job's ``metrics.json``."""
-    run = study.root / job
-    saved = run / "config" / "config.yaml"  # a result that was saved from Python may lack it
-    used = used_settings(run)
-    config: Any = read_saved_settings(saved) if saved.exists() else OmegaConf.create(used)
+    record = study.records[job]
+    config = record.settings or _saved_settings(study.root / job)
     job_info = {
         "job": job,
-        "edit": OmegaConf.select(config, "edit.name", default="codes"),
-        "domain": saved_domain(used if "domain" in used else config),
-        "phase": config.phase,
-        "clip": study.clips.get(job) or str(OmegaConf.select(config, CLIP, default="")),
-        "seed": config.seed,
+        "edit": config.get("edit.name", "codes"),
+        "domain": "out" if config.get("domain.name") == "out" else "in",
+        "phase": config["phase"],
+        "clip": study.clips.get(job) or str(config.get(CLIP, "")),
+        "seed": config["seed"],
         "settings": settings,
     }
     if codes := config.get("codes"):  # they stand for both, and the clip is optional
         job_info |= {"edit": Path(codes).stem, "clip": codes}
-    document = json.loads((run / METRICS).read_text(encoding="utf-8"))
+    document = json.loads(record.result)
     methods = {**document, **document.get("controls", {})}
     reconstruction = {f"reconstruction_{name}": value for name, value in document.get("reconstruction", {}).items()}
     result = next(name for name in reversed(STAGES) if name in methods)
     for name, values in methods.items():
         if "e_warp" in values:
             second_flow_errors = [flow["e_warp"] for flow in values.get("second_flow", {}).values()]
-            measured = {key: (values | reconstruction).get(key) for key in METRIC_COLUMNS} | {
+            known = values | reconstruction
+            measured = {key: known.get(key) for key in METRIC_COLUMNS} | {
                 "e_warp_2": second_flow_errors[0] if second_flow_errors else None,
                 "lpips": values.get("distance"),
             }
@@ -189,17 +187,27 @@ def job_rows(study: Study, job: str, settings: str) -> Iterator[dict[str, Any]]:
             yield {**job_info, "method": name, "is_result": name == result, **measured}
 
 
-def has_motion_step(method: str, result_has_it: bool, config: DictConfig) -> bool:
-    """Return whether one of a job's methods has the motion step."""
+def _saved_settings(run: Path) -> dict[str, Any]:
+    """Return what :func:`job_rows` needs of a run without a record, by dotted names. Its YAML is slow to parse."""
+    saved = run / "config" / "config.yaml"  # a result that was saved from Python may lack it
+    used = used_settings(run)
+    config: Any = read_saved_settings(saved) if saved.exists() else OmegaConf.create(used)
+    names = "edit.name", "phase", CLIP, "seed", "codes", "metrics.same_motion_step"
+    names_of_compare = "compare.recipe", "compare.residual_motion"
+    values = {
+        name: OmegaConf.select(config, name, throw_on_resolution_failure=False) for name in names + names_of_compare
+    }
+    values["domain.name"] = saved_domain(used if "domain" in used else config)
+    return {name: value for name, value in values.items() if value is not None}
 
-    def setting(name: str) -> Any:
-        return OmegaConf.select(config, name, throw_on_resolution_failure=False)
 
+def has_motion_step(method: str, result_has_it: bool, config: Mapping[str, Any]) -> bool:
+    """Return whether one of a job's methods has the motion step, given the job's settings by their dotted names."""
     if method in (*STAGES, SOURCE):
         return method == MOVED
-    if method in CONTROLS or setting("metrics.same_motion_step"):
+    if method in CONTROLS or config.get("metrics.same_motion_step"):
         return result_has_it
-    return method == f"recipe_{setting('compare.recipe')}" and bool(setting("compare.residual_motion"))
+    return method == f"recipe_{config.get('compare.recipe')}" and bool(config.get("compare.residual_motion"))
 
 
 def gains_of_phases(methods: dict[str, Any]) -> dict[str, float]:

@@ -1,5 +1,6 @@
 """Which of the jobs in a sweep's folder belong to its table, and in which order."""
 
+from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -25,19 +26,22 @@ def select_jobs(sweep: Path, latest: bool, experiment: str | None) -> tuple[list
     jobs = [job for job in jobs if _is_of(experiment, job.typed)] or jobs
 
     started = [job for job in jobs if job.folder]
-    current = [job for index, job in enumerate(started) if not _find(job, started[index + 1 :])]
-    of_last = list(dict.fromkeys(_find(job, current) or job for job in jobs if not job.folder))
+    index = _Index(started)
+    current = [job for job in started if index.find(job) is job]
+    index = _Index(current)
+    of_last = list(dict.fromkeys(index.find(job) or job for job in jobs if not job.folder))
     listed = of_last if latest and of_last else list(dict.fromkeys([*of_last, *current]))
     if not history:
         return listed, []
 
     ranks = _ranks(jobs, commands)
-    clips = list(dict.fromkeys(job.clip for job in listed))
-    listed.sort(key=lambda job: (clips.index(job.clip), ranks[job]))
+    clips = {clip: number for number, clip in enumerate(dict.fromkeys(job.clip for job in listed))}
+    listed.sort(key=lambda job: (clips[job.clip], ranks[job]))
     of_last = of_last or [job for job in current if job.time >= last.started]  # a search plans no jobs
     last_clips = {job.clip for job in of_last if job.clip}
     others = [job for job in listed if last_clips and job.clip and job.clip not in last_clips]
-    return [job for job in listed if job not in others], others
+    left_out = set(others)
+    return [job for job in listed if job not in left_out], others
 
 
 def planned_jobs(folder: Path) -> list[list[str]]:
@@ -64,19 +68,39 @@ def _is_of(experiment: str | None, typed: dict[str, str]) -> bool:
     return experiment in typed.get("experiment", "").strip("[]").split(",")
 
 
-def _find(wanted: Record, records: Sequence[Record]) -> Record | None:
-    """Return the last record of the same clip that agrees in all settings that the command of either one names."""
+class _Index:
+    """Finds the job that was asked for in the same way as another, without comparing that one with all."""
 
-    def agrees(record: Record, name: str) -> bool:
-        is_same_value = record.values.get(name) == wanted.values.get(name)
-        if name == CLIP and name in record.paths and name in wanted.paths:
-            return is_same_value
-        return record.typed.get(name) == wanted.typed.get(name) or (is_same_value and record.state == "done")
+    def __init__(self, records: Sequence[Record]) -> None:
+        self.records = records
+        # For a setting's name and its text or value, the records that have it, as one bit for each.
+        self.by_text: Counter[tuple[str, str | None]] = Counter()
+        self.by_value: Counter[tuple[str, str | None]] = Counter()
+        self.names = {CLIP, *(name for record in records for name in record.typed)}
+        for number, record in enumerate(records):
+            for name in self.names:
+                self.by_text[name, record.typed.get(name)] |= 1 << number
+                self.by_value[name, record.values.get(name)] |= 1 << number
 
-    for record in reversed(records):
-        if all(agrees(record, name) for name in (CLIP, *wanted.typed, *record.typed)):
-            return record
-    return None
+    def find(self, wanted: Record) -> Record | None:
+        """Return the last record of the same clip that agrees in all settings that the command of either one names."""
+        candidates = (1 << len(self.records)) - 1
+        for name in self.names & {CLIP, *wanted.typed}:
+            candidates &= self.by_text[name, wanted.typed.get(name)] | self.by_value[name, wanted.values.get(name)]
+        while candidates:
+            number = candidates.bit_length() - 1
+            record = self.records[number]
+            if all(_agree(record, wanted, name) for name in (CLIP, *wanted.typed, *record.typed)):
+                return record
+            candidates ^= 1 << number
+        return None
+
+
+def _agree(record: Record, wanted: Record, name: str) -> bool:
+    is_same_value = record.values.get(name) == wanted.values.get(name)
+    if name == CLIP and name in record.paths and name in wanted.paths:
+        return is_same_value
+    return record.typed.get(name) == wanted.typed.get(name) or (is_same_value and record.state == "done")
 
 
 def _ranks(jobs: Sequence[Record], commands: Sequence[Command]) -> dict[Record, int]:

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import groupby
 from pathlib import Path
 from typing import Any
 
@@ -28,6 +29,7 @@ class Study:
     jobs: pd.DataFrame  # see :func:`tempcons.read_jobs`
     clips: dict[str, str]  # the name of each job's clip, also if all have the same
     left_out: list[str]  # the clips that only earlier commands of a sweep have named
+    records: dict[str, Record]  # those of the finished jobs, by their names
 
 
 def read_study(folders: Folders, latest: bool = False, experiment: str | None = None, all_clips: bool = False) -> Study:
@@ -51,9 +53,11 @@ def read_study(folders: Folders, latest: bool = False, experiment: str | None = 
 
     clips = _labels([*records, *others], CLIP)
     kept = clips[: len(records)]
-    left_out = [clip for clip in dict.fromkeys(clips) if clip and clip not in kept]
+    covered = set(kept)
+    left_out = [clip for clip in dict.fromkeys(clips) if clip and clip not in covered]
     clips_of_jobs = {job: clip for job, clip in zip(names, kept, strict=True) if clip}
-    return Study(root, jobs.rename_axis("job"), clips_of_jobs, left_out)
+    done = {name: record for name, record in zip(names, records, strict=True) if record.state == "done"}
+    return Study(root, jobs.rename_axis("job"), clips_of_jobs, left_out, done)
 
 
 def _read_records(folders: Folders, latest: bool, experiment: str | None) -> tuple[list[Record], list[Record]]:
@@ -101,6 +105,7 @@ def _columns(records: Sequence[Record]) -> list[str]:
 
 def _differing(mappings: Sequence[dict[str, str]]) -> list[str]:
     """Return the keys that don't have the same value in all mappings."""
+    mappings = [mapping for mapping, _ in groupby(mappings)]  # most are equal, which is quicker to see as a whole
     names = dict.fromkeys(name for mapping in mappings for name in mapping)
     return [name for name in names if len({mapping.get(name) for mapping in mappings}) > 1]
 
@@ -132,9 +137,11 @@ def _versions(records: Sequence[Record], columns: Sequence[str]) -> list[str | N
 def _labels(records: Sequence[Record], name: str) -> list[str | None]:
     """Return each run's value of a setting as it was last written. Different values never get the same text."""
     texts: dict[str | None, str] = {}
+    taken = set()
     for record in sorted(records, key=lambda record: record.time, reverse=True):
         text = record.text(name)
         value = record.values.get(name)
-        if text is not None and value is not None:
-            texts.setdefault(value, f"{text} ({value[:SHORT_DIGEST]})" if text in texts.values() else text)
+        if text is not None and value is not None and value not in texts:
+            texts[value] = f"{text} ({value[:SHORT_DIGEST]})" if text in taken else text
+            taken.add(text)
     return [texts.get(value, value) for value in (record.values.get(name) for record in records)]

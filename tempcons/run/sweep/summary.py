@@ -1,18 +1,19 @@
 """Says what a sweep found: each variant's metrics, and with several clips or seeds, how the variants differ."""
 
 import textwrap
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
 import pandas as pd
 
 from tempcons.errors import ConfigError, near_names
-from tempcons.run.metrics.table import aligned_blocks, decimals_for
+from tempcons.run.metrics.table import aligned_blocks
 from tempcons.run.sweep.clips import clip_columns, describe_differences, describe_earlier_clips, describe_left_out
+from tempcons.run.sweep.columns import Notation, heading_of, measured_columns
 from tempcons.run.sweep.effects import describe_missing_effects
-from tempcons.run.sweep.results import PERCENTAGES
 from tempcons.run.sweep.study import VERSION, Study
-from tempcons.run.sweep.tables import Caveat, heading_of, measured_columns, to_markup
+from tempcons.run.sweep.tables import Caveat, to_markup
 from tempcons.run.sweep.variants import (
     COMPARED,
     FRAMES,
@@ -108,7 +109,8 @@ def format_results(variants: list[Variant], table: pd.DataFrame) -> pd.DataFrame
     if "seed" in table or variants[0].unit == "clip":
         values[f"{variants[0].unit}s"] = [str(len(variant.metrics)) for variant in variants]
     for metric in measured_columns(table):
-        values[heading_of(metric)] = [format_spread(variant.metrics[metric], table[metric]) for variant in variants]
+        notation = Notation.of(table[metric])
+        values[heading_of(metric)] = [notation.format(variant.metrics[metric]) for variant in variants]
     if not has_spread(variants):
         values["job"] = [" ".join(variant.jobs) for variant in variants]
     return pd.DataFrame(values)
@@ -117,9 +119,11 @@ def format_results(variants: list[Variant], table: pd.DataFrame) -> pd.DataFrame
 def compared_sections(variants: list[Variant], labels: pd.DataFrame, table: pd.DataFrame) -> list[Section]:
     """Return a section for each baseline, with the differences of the variants that are compared with it."""
     by_reference: dict[str, dict[int, dict[str, str]]] = {}
+    numbers = dict(zip(variants, labels.index, strict=True))
+    notations = {metric: Notation.of(table[metric]) for metric in measured_columns(table[list(COMPARED)])}
     for comparison in compare_variants(variants) if table.e_warp.notna().any() else []:
         rows = by_reference.setdefault(comparison.reference.label, {})
-        rows[variants.index(comparison.variant) + 1] = format_comparison(comparison, table)
+        rows[numbers[comparison.variant]] = format_comparison(comparison, notations)
     unit = variants[0].unit
     sections = []
     for reference, rows in by_reference.items():
@@ -156,7 +160,7 @@ def warnings_on_clips(table: pd.DataFrame, jobs: pd.DataFrame, variants: list[Va
     clips = variants[0].metrics.index
     covered = table[table[clip].isin(clips)]
     warnings = describe_left_out(planned, clips)
-    if lacking := [variant.label for variant in variants if _count_clips(variant, table, clip) < table[clip].nunique()]:
+    if lacking := _lacking_a_clip(variants, table, clip):
         warnings.append(f"These rows lack a clip that others have: {'; '.join(lacking)}.")
     warnings += describe_differences(covered, clip, of_one_clip)
     for metric in shown:
@@ -168,10 +172,12 @@ def warnings_on_clips(table: pd.DataFrame, jobs: pd.DataFrame, variants: list[Va
     return warnings
 
 
-def _count_clips(variant: Variant, table: pd.DataFrame, clip: str) -> int:
-    """Return on how many clips a variant has a result, including those that its means leave out."""
-    settings = table[list(variant.settings)].fillna("default")
-    return table[clip][settings.eq(pd.Series(variant.settings)).all(axis=1)].nunique()
+def _lacking_a_clip(variants: list[Variant], table: pd.DataFrame, clip: str) -> list[str]:
+    """Return the labels of the variants that have no result on a clip on which another has one."""
+    rows = table[[*variants[0].settings, clip]].fillna("default").drop_duplicates()
+    counts = Counter(row[:-1] for row in rows.itertuples(index=False, name=None))
+    total = rows[clip].nunique()
+    return [variant.label for variant in variants if counts[tuple(variant.settings.values())] < total]
 
 
 def with_columns(sections: list[Section], names: Sequence[str] | None) -> list[Section]:
@@ -186,41 +192,15 @@ def with_columns(sections: list[Section], names: Sequence[str] | None) -> list[S
     return [replace(section, values=section.values.filter(headings)) for section in sections]
 
 
-def format_comparison(comparison: VariantPair, table: pd.DataFrame) -> dict[str, str]:
+def format_comparison(comparison: VariantPair, notations: Mapping[str, Notation]) -> dict[str, str]:
     """Format the differences of the main metrics, and count the pairs in which the variant has the lower E_warp."""
     is_lower = comparison.differences("e_warp") < 0
     count = f"{is_lower.sum()} of {len(is_lower)}" if len(is_lower) else f"no common {comparison.variant.unit}"
     cells = {LOWER: count}
-    for metric in measured_columns(table[list(COMPARED)]):
+    for metric, notation in notations.items():
         star = " *" if comparison.is_significant(metric) else ""
-        cells[heading_of(metric)] = format_spread(comparison.differences(metric), table[metric], sign="+") + star
+        cells[heading_of(metric)] = notation.format(comparison.differences(metric), sign="+") + star
     return cells
-
-
-def format_spread(values: pd.Series, column: pd.Series, sign: str = "") -> str:
-    """Format the mean of ``values``, and the sample standard deviation if there are several.
-
-    Args:
-        column: the metric's values in all jobs. They decide the unit and the decimals.
-        sign: "+" also writes the sign of a positive mean.
-    """
-    if not values.count():
-        return "-"
-    if column.name in PERCENTAGES:
-        scale = 100.0
-        unit = "%"
-        decimals = int(values.count() > 1)
-        sign = "+"
-    else:
-        scale, unit = (1e4, "e-4") if str(column.name).startswith("e_") else (1.0, "")
-        decimals = max(decimals_for(scale * column.dropna()), 2 if unit else 3)
-        if column.name == "reconstruction_psnr":
-            decimals = 1
-    mean = f"{scale * values.mean():{sign}.{decimals}f}"
-    if values.count() == 1:
-        return mean + unit
-    spread = f"{mean} ± {scale * values.std():.{decimals}f}"
-    return f"({spread}){unit}" if unit == "e-4" else spread + unit
 
 
 def summary_text(sections: list[Section], kind: str, command: str) -> str:

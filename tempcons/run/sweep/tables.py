@@ -16,18 +16,13 @@ from tempcons.consistency.stage_names import CONTROLS
 from tempcons.errors import InputError
 from tempcons.run.metrics.table import decimals_for
 from tempcons.run.sweep.clips import clip_columns, common_clips, describe_left_out
-from tempcons.run.sweep.results import GAINS, METRIC_COLUMNS, MOTION_STEP, PERCENTAGES, RECONSTRUCTION
+from tempcons.run.sweep.columns import heading_of, measured_columns
+from tempcons.run.sweep.results import METRIC_COLUMNS, MOTION_STEP, PERCENTAGES
 
 PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
 DOMAINS = {"1": "out", "2": "in"}
 MARKUPS = ("md", "tex")
 FORMATS = (*MARKUPS, "csv")
-# The metrics that tables show, in their order. A CSV file has all METRIC_COLUMNS.
-SHOWN = ["e_warp", *GAINS, "change", "e_warp_lai2018", "change_lai2018", "lpips", "sharpness", "coarse_detail"]
-SHOWN += ["motion", "drift", "code_distance", "followed", "blinks", "e_long", "e_warp_2"]
-HEADINGS = {"e_warp_lai2018": "E_lai", "change_lai2018": "E_lai change", "coarse_detail": "coarse detail"}
-HEADINGS |= {"change_before_motion": "before motion", "change_with_motion": "with motion"}
-HEADINGS |= {"reconstruction_psnr": "reconstruction PSNR", "reconstruction_lpips": "reconstruction LPIPS"}
 LATEX_COMMANDS = {"\\": "backslash", "~": "asciitilde", "^": "asciicircum", "<": "less", ">": "greater", "|": "bar"}
 LATEX_ESCAPES = {ord(sign): rf"\text{name}{{}}" for sign, name in LATEX_COMMANDS.items()}
 LATEX_ESCAPES |= {ord(sign): f"\\{sign}" for sign in "&%$#_{}"}
@@ -173,17 +168,6 @@ def _escape_latex(text: str) -> str:
 def _escape_markdown(text: str) -> str:
     """Escape the characters that would end a cell, or start code, a tag, emphasis or the target of a link."""
     return re.sub(r"[\\|`]|[<*](?=\S)|(?<=\])\(", r"\\\g<0>", " ".join(text.splitlines()))
-
-
-def measured_columns(table: pd.DataFrame) -> list[str]:
-    """Return the metrics to show, without those that no row has. Several clips also show their reconstruction."""
-    shown = SHOWN + RECONSTRUCTION if CLIP in table else SHOWN
-    return [name for name in shown if name in table and table[name].notna().any()]
-
-
-def heading_of(name: str) -> str:
-    """Return the heading of a column."""
-    return HEADINGS.get(name, name)
 
 
 def format_cells(table: pd.DataFrame) -> pd.DataFrame:

@@ -4,7 +4,7 @@ Every ``table`` here is a :func:`~tempcons.run.sweep.tables.jobs_table`.
 """
 
 from dataclasses import dataclass, replace
-from functools import reduce
+from functools import cached_property, reduce
 from operator import or_
 
 import pandas as pd
@@ -50,18 +50,26 @@ class VariantPair:
 
         A clip's difference is the mean over the seeds that both have for it.
         """
-        of_means = (self.variant.metrics[metric] - self.reference.metrics[metric]).dropna()
+        return self._differences[metric].dropna()
+
+    @cached_property
+    def _differences(self) -> pd.DataFrame:
+        of_means = self.variant.metrics - self.reference.metrics
         if self.variant.by_seed is None or self.reference.by_seed is None:
             return of_means
-        of_seeds = self.variant.by_seed[metric] - self.reference.by_seed[metric]
-        return of_seeds.groupby(level=0).mean()[of_means.index].dropna()
+        of_seeds = self.variant.by_seed - self.reference.by_seed
+        return of_seeds.groupby(level=0).mean().where(of_means.notna())
 
     def is_significant(self, metric: str) -> bool:
         """Return whether a two-sided paired t-test finds a difference. That takes at least two pairs."""
-        differences = self.differences(metric)
-        if len(differences) < 2:
-            return False
-        return bool(abs(differences.mean()) > stdtrit(len(differences) - 1, 1 - SIGNIFICANCE / 2) * differences.sem())
+        return differs_from_zero(self.differences(metric))
+
+
+def differs_from_zero(differences: pd.Series) -> bool:
+    """Return whether a two-sided t-test finds that the mean isn't zero. That takes at least two values."""
+    if len(differences) < 2:
+        return False
+    return bool(abs(differences.mean()) > stdtrit(len(differences) - 1, 1 - SIGNIFICANCE / 2) * differences.sem())
 
 
 def swept_columns(table: pd.DataFrame) -> list[str]:
@@ -88,12 +96,17 @@ def group_jobs(table: pd.DataFrame, each_clip: bool = False) -> list[Variant]:
 
 
 def _variants(table: pd.DataFrame, names: list[str], unit_column: str, unit: str) -> list[Variant]:
+    # The means of all variants are taken at once, since each call of pandas is slow.
+    table = table.assign(variant=table.groupby(names, sort=False).ngroup() if names else 0)
+    distinct = table.drop_duplicates(["variant", unit_column, "seed", *METRIC_COLUMNS])  # a repeated run counts once
+    metrics = distinct.groupby(["variant", unit_column])[METRIC_COLUMNS].mean()
+    by_seed = distinct.groupby(["variant", unit_column, "seed"])[METRIC_COLUMNS].mean() if unit == "clip" else None
     variants = []
-    for values, jobs in table.groupby(names, sort=False) if names else [((), table)]:
-        distinct = jobs.drop_duplicates([unit_column, "seed", *METRIC_COLUMNS])  # a repeated run counts once
-        metrics = distinct.groupby(unit_column)[METRIC_COLUMNS].mean()
-        by_seed = distinct.groupby([unit_column, "seed"])[METRIC_COLUMNS].mean() if unit == "clip" else None
-        variants.append(Variant(dict(zip(names, values, strict=True)), list(jobs.job), metrics, unit, by_seed))
+    for number, jobs in enumerate(grouped(table[["job", *names]].to_dict("records"), names, dict)):
+        settings = {name: jobs[0][name] for name in names}
+        of_seeds = None if by_seed is None else by_seed.loc[[number]].droplevel(0)
+        of_units = metrics.loc[[number]].droplevel(0)
+        variants.append(Variant(settings, [job["job"] for job in jobs], of_units, unit, of_seeds))
     return variants
 
 

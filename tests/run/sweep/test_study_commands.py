@@ -138,6 +138,7 @@ def test_the_columns_of_single_runs_are_the_settings_that_differ(command):
     assert "none of 1 jobs is finished" in command("sweep table runs/d", code=1).err
     assert "did you mean lpips" in command("sweep table runs --columns lpip", code=1).err
     Path("runs/a/manifest.json").write_bytes(b"{")
+    Path("runs/a/record.json").unlink()  # only a run without a record needs its manifest
     assert "manifest.json is damaged" in command("sweep table runs", code=1).err
 
 
