@@ -37,6 +37,22 @@ def has_usable_gpu() -> bool:
     return gpu_problem() is None
 
 
+def precision_in_effect(precision: Precision | Literal["auto"], uses_gpu: bool) -> Precision:
+    """Return what the setting ``trainer.precision`` means on this machine's GPU or CPU.
+
+    "auto" is bfloat16 only on CPUs with native support; others are far slower. A GPU that lacks it uses float32.
+    """
+    import torch
+
+    from tempcons.networks.training.gpu import has_bfloat16
+
+    if precision == "bf16-mixed" and uses_gpu and not has_bfloat16():
+        return "32-true"
+    if precision != "auto":
+        return precision
+    return "bf16-mixed" if not uses_gpu and torch.cpu._is_avx512_bf16_supported() else "32-true"
+
+
 def steps_for(frames: int, steps: float, growth: float = 0.25) -> int:
     """Scale ``steps``, which is given for a clip of 32 frames, by (frames / 32) ** growth."""
     return max(1, round(steps * (frames / GROWTH_FRAMES) ** growth))
@@ -119,19 +135,8 @@ class TrainerConfig:
 
     @property
     def used_precision(self) -> Precision:
-        """The precision in effect.
-
-        "auto" is bfloat16 only on CPUs with native support; others are far slower. A GPU that lacks it uses float32.
-        """
-        import torch
-
-        from tempcons.networks.training.gpu import has_bfloat16
-
-        if self.precision == "bf16-mixed" and self.uses_gpu and not has_bfloat16():
-            return "32-true"
-        if self.precision != "auto":
-            return self.precision
-        return "bf16-mixed" if not self.uses_gpu and torch.cpu._is_avx512_bf16_supported() else "32-true"
+        """The precision in effect."""
+        return precision_in_effect(self.precision, self.uses_gpu)
 
     def alone(self) -> TrainerConfig:
         """Return these settings for other fits than the phases: one device, and none of the user's additions."""
