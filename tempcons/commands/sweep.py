@@ -7,24 +7,18 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
+import pandas as pd
+
 from tempcons.base.settings.cli import report_errors
 from tempcons.commands import new_parser
 from tempcons.run.sweep.clips import describe_earlier_clips
 from tempcons.run.sweep.folders import is_sweep, write_in_sweep
 from tempcons.run.sweep.methods import summarise_methods
 from tempcons.run.sweep.results import command_line, count_states, describe_skipped, metrics_of, read_jobs
+from tempcons.run.sweep.sections import MARKUPS, Section, summary_text
 from tempcons.run.sweep.study import Study, read_study
-from tempcons.run.sweep.summary import summarise, summary_text
-from tempcons.run.sweep.tables import (
-    FORMATS,
-    MARKUPS,
-    jobs_table,
-    methods_table,
-    on_common_clips,
-    paper_table,
-    to_csv,
-    to_text,
-)
+from tempcons.run.sweep.summary import summarise
+from tempcons.run.sweep.tables import FORMATS, jobs_table, methods_table, summarise_paper, to_csv
 
 DESCRIPTION = """Read a sweep, or create its dashboard. DIR may also be a folder of single runs, or several runs.
 
@@ -93,40 +87,42 @@ def read_folders(folders: list[str], options: argparse.Namespace) -> None:
         path = (options.out or study.root) / f"{name}.png"
         print(f"plot: {write_plot(jobs_table(study.jobs, metrics_of(study)), path)}")
     else:
-        format_table = format_summary if options.command == "table" else format_paper_table
-        texts = format_table(study, options)
+        table, sections = summary_of(study, options)
+        command = command_of(options)
+        texts = {kind: summary_text(sections, kind, command) for kind in MARKUPS} | {"csv": to_csv(table)}
         if options.out is None:
             print(texts[options.format], end="")
+            if options.format == "csv":  # which has no place for the warnings
+                for warning in dict.fromkeys(warning for section in sections for warning in section.warnings):
+                    print(warning, file=sys.stderr)
         else:
             write_tables(texts, options.out, name)
-    has_notes = options.command in ("table", "paper", "report") and options.format != "csv"
+    has_notes = options.command in ("table", "paper", "report")
     left_out = [] if has_notes else describe_earlier_clips(study.left_out)
     print(*left_out, *describe_skipped(study.jobs), count_states(study.jobs), sep="\n", file=sys.stderr)
 
 
-def format_summary(study: Study, options: argparse.Namespace) -> dict[str, str]:
-    """Return the output of ``table`` in each format."""
+def summary_of(study: Study, options: argparse.Namespace) -> tuple[pd.DataFrame, list[Section]]:
+    """Return the output of ``table`` or ``paper``: the rows of its CSV file, and the texts of the other formats."""
+    if options.command == "paper":
+        table, section = summarise_paper(study, options.table)
+        return table, [section]
     make_table, make_sections = (methods_table, summarise_methods) if options.methods else (jobs_table, summarise)
     table = make_table(study.jobs, metrics_of(study))
-    sections = make_sections(table, study, options.each_clip, options.columns)
-    command = command_line(options.targets)
-    return {kind: summary_text(sections, kind, command) for kind in MARKUPS} | {"csv": to_csv(table)}
+    return table, make_sections(table, study, options.each_clip, options.columns)
 
 
-def format_paper_table(study: Study, options: argparse.Namespace) -> dict[str, str]:
-    """Return the output of ``paper`` in each format."""
+def command_of(options: argparse.Namespace) -> str:
+    """Return the command that stands above a table: the one that runs its jobs, or else the one that prints it."""
     folders = options.targets
     command = command_line(folders)
+    if options.command != "paper":
+        return command
     ran_another_table = options.table and f"table{options.table}" not in command and "experiment" in read_jobs(folders)
     if ran_another_table or not is_sweep(folders):
         number = ["--table", options.table] if options.table else []
-        command = shlex.join(["tempcons", "sweep", "paper", *folders, *number])
-    metrics, notes = on_common_clips(metrics_of(study), study.jobs)
-    if notes and options.format == "csv":  # which has no place for them
-        print(*notes, sep="\n", file=sys.stderr)
-    notes += describe_earlier_clips(study.left_out)
-    table = paper_table(metrics, options.table)
-    return {kind: to_text(table, kind, command, notes) for kind in MARKUPS} | {"csv": to_csv(table)}
+        return shlex.join(["tempcons", "sweep", "paper", *folders, *number])
+    return command
 
 
 def write_tables(texts: dict[str, str], folder: Path, name: str) -> None:

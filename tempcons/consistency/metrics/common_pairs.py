@@ -1,13 +1,11 @@
 """Averages the metrics of several videos over the same pairs of frames.
 
 A video's own flow can lose a pair that another video's flow follows. Such a pair usually has a large error, so means
-over each video's own pairs would favour the video that lost it.
+over each video's own pairs would favour the video that lost it. This module can be imported without PyTorch.
 """
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
-
-from tempcons.consistency.metrics.ewarp import known_mean
 
 COUNTED = ("e_warp", "e_long")  # the errors along a video's own flow
 
@@ -15,9 +13,9 @@ COUNTED = ("e_warp", "e_long")  # the errors along a video's own flow
 Row = Mapping[str, Any]
 
 
-def common_means(
-    videos: Mapping[str, Sequence[Row]], metrics: Iterable[str], controls: Collection[str] = (), suffix: str = ""
-) -> dict[str, dict[str, Any]]:
+def common_means[Name](
+    videos: Mapping[Name, Sequence[Row]], metrics: Iterable[str], controls: Collection[Name] = (), suffix: str = ""
+) -> dict[Name, dict[str, Any]]:
     """Return each video's mean of each metric, over the frames in which all videos have a value.
 
     A video without any value of a metric takes no frames from the others, and its mean is None.
@@ -30,16 +28,16 @@ def common_means(
         By video, the means, and for the ``COUNTED`` metrics the numbers ``METRIC_pairs`` and ``METRIC_pairs_left_out``.
         These are None for a video that had no pairs to measure.
     """
-    means: dict[str, dict[str, Any]] = {name: {} for name in videos}
+    means: dict[Name, dict[str, Any]] = {name: {} for name in videos}
     for metric in metrics:
         columns = {name: _column(rows, metric + suffix) for name, rows in videos.items()}
         common = _common_frames(columns, controls)
         total = len(set().union(*columns.values()))
         for name, column in columns.items():
-            values = [column.get(frame) for frame in common]
-            if None in values:
+            values = [value for frame in common if (value := column.get(frame)) is not None]
+            if len(values) < len(common):
                 values = []
-            means[name][metric] = known_mean(values)
+            means[name][metric] = sum(values) / len(values) if values else None
             if metric in COUNTED:
                 means[name][f"{metric}_pairs"] = len(values) if column else None
                 means[name][f"{metric}_pairs_left_out"] = total - len(values) if column else None
@@ -50,7 +48,7 @@ def _column(rows: Sequence[Row], key: str) -> dict[int, float | None]:
     return {row["frame"]: row[key] for row in rows if key in row}
 
 
-def _common_frames(columns: Mapping[str, Mapping[int, float | None]], controls: Collection[str]) -> list[int]:
+def _common_frames[Name](columns: Mapping[Name, Mapping[int, float | None]], controls: Collection[Name]) -> list[int]:
     known = {name: {frame for frame in column if column[frame] is not None} for name, column in columns.items()}
     measured = {name: frames for name, frames in known.items() if frames}
     compared = [frames for name, frames in measured.items() if name not in controls] or list(measured.values())

@@ -99,8 +99,9 @@ def check_name(config: DictConfig) -> None:
 def print_results(folder: Path, latest: set[str]) -> None:
     """Print the table of all finished jobs in a sweep's folder. ``latest`` names the jobs of this command."""
     from tempcons.run.sweep.results import metrics_of
+    from tempcons.run.sweep.sections import terminal_text
     from tempcons.run.sweep.study import read_study
-    from tempcons.run.sweep.summary import summarise, terminal_text
+    from tempcons.run.sweep.summary import summarise
     from tempcons.run.sweep.tables import jobs_table
 
     study = read_study(folder)

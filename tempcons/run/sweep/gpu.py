@@ -1,6 +1,7 @@
 """Gives each job of a sweep exclusive use of one GPU."""
 
 import os
+import sys
 import tempfile
 import time
 from collections.abc import Iterator
@@ -9,7 +10,7 @@ from pathlib import Path
 
 from filelock import FileLock, Timeout
 
-from tempcons.base.runtime.machine import NO_GPUS
+from tempcons.base.runtime.machine import NO_GPUS, may_have_gpu
 
 VISIBLE_GPUS_ENV = "CUDA_VISIBLE_DEVICES"
 # The GPUs from which a job reserves one, in the same format. If it is empty, jobs reserve none and hide none.
@@ -59,6 +60,19 @@ def visible_gpus() -> list[str]:
     import torch
 
     return [str(index) for index in range(torch.cuda.device_count())]  # counting doesn't initialise CUDA
+
+
+def expects_gpu(accelerator: str) -> bool:
+    """Return whether a job will get a GPU, provided that it works. To find that out would start CUDA on all of them."""
+    if accelerator == "cpu":
+        return False
+    if os.environ.get(JOB_GPUS_ENV):  # the launcher may have hidden them
+        return True
+    if "torch" not in sys.modules and not may_have_gpu():
+        return False
+    import torch
+
+    return torch.cuda.device_count() > 0
 
 
 def claim_gpu(gpus: list[str]) -> str | None:

@@ -23,6 +23,7 @@ from tempcons.base.settings.origin import Origin
 from tempcons.errors import MissingWeightsError, TempconsError, describe_error, first_cause
 from tempcons.networks.training.job_log import begin_attempt
 from tempcons.networks.training.logger_settings import log_destinations
+from tempcons.networks.training.settings import computes_on_gpu, precision_in_effect
 from tempcons.networks.weights.registry import why_unavailable
 from tempcons.run.hydra_files import files_of_job
 from tempcons.run.record import code_digests
@@ -52,7 +53,8 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
             with explain_unwritable():
                 note_launch(folder, job_origin().overrides)
                 check_devices(config, hydra)
-                metrics = run_once(config, folder)
+                with reserve_gpu(config.trainer.accelerator):
+                    metrics = run_once(config, folder)
         except Exception as error:
             if "logged" in read_status(folder):  # it only lacked a further log, and stays finished
                 with report_errors():
@@ -78,16 +80,22 @@ def _status_after(error: Exception, folder: Path) -> dict[str, str]:
 
 
 def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
-    """Run the job in ``folder`` unless it is finished and logged, and return its metrics."""
+    """Run the job in ``folder`` unless it is finished and logged, and return its metrics.
+
+    Its GPU must be reserved, because this looks at the card.
+    """
     status = read_status(folder)
+    # The job's key can't know whether the card works, and whether it has bfloat16.
+    on_gpu = computes_on_gpu(config)
+    hardware = make_key("hardware", {"gpu": on_gpu, "precision": precision_in_effect(config.trainer.precision, on_gpu)})
     # The folder is named after the settings, unless the user has set hydra.sweep.subdir.
-    code = code_key(config, job_origin().folders) + job_key(config)
+    code = code_key(config, job_origin().folders) + job_key(config) + hardware
     logger_settings: Any = OmegaConf.to_container(config.logger, resolve=True)
     destinations = log_destinations(logger_settings)
     if status["state"] == "done":
         logged = set(status.get("logged", []))
         if status.get("code") != code:
-            log.info("%s was finished by other code or with other settings, running it again", folder.name)
+            log.info("%s was finished with other code, settings or hardware, running it again", folder.name)
         elif not (folder / RECORD).exists():
             log.info("%s has lost its %s, running it again", folder.name, RECORD)
         elif destinations <= logged:
@@ -104,7 +112,7 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
     name_after_settings(config, folder)
     begin_attempt(folder, code)
     staying = [*named_inputs(config), *(folder / name for name in (*SETTINGS, LOG))]
-    with reserve_gpu(config.trainer.accelerator), claim_folder(folder, staying, makes_room=True):
+    with claim_folder(folder, staying, makes_room=True):
         metrics = run(config, folder)
     done = {"state": "done", "code": code, "logged": sorted(destinations), "metrics": metrics}
     write_bookkeeping(folder, STATUS, done)

@@ -10,15 +10,15 @@ import pandas as pd
 
 from tempcons.consistency.stage_names import SOURCE, STAGES, WARP
 from tempcons.errors import InputError
-from tempcons.run.sweep.clips import clip_columns, describe_earlier_clips
+from tempcons.run.sweep.clips import clip_columns
 from tempcons.run.sweep.columns import Notation, heading_of
 from tempcons.run.sweep.results import MOTION_STEP
+from tempcons.run.sweep.sections import Section
 from tempcons.run.sweep.study import Study
 from tempcons.run.sweep.summary import (
     SPREAD,
-    Section,
-    describe_poor_reconstructions,
     warnings_on_clips,
+    warnings_on_jobs,
     with_columns,
 )
 from tempcons.run.sweep.variants import Variant, group_jobs, has_spread, swept_columns
@@ -145,8 +145,7 @@ def _warnings(comparison: MethodComparison, study: Study, each_clip: bool) -> li
     warnings = []
     if comparison.incomplete:
         warnings.append(f"Left out, because only some jobs have them: {', '.join(comparison.incomplete)}.")
-    warnings += describe_poor_reconstructions(comparison.rows.drop_duplicates("job"))
     if clip_columns(comparison.rows) and not each_clip:
         variants = list(comparison.methods.values())
         warnings += warnings_on_clips(comparison.rows, study.jobs, variants, comparison.metrics)
-    return warnings + describe_earlier_clips(study.left_out)
+    return warnings + warnings_on_jobs(comparison.rows.drop_duplicates("job"), study)

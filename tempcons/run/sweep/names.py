@@ -19,11 +19,16 @@ from tempcons.base.settings.quoting import CLIP, program
 from tempcons.base.settings.saved_run import find_saved_config, load_saved_run, read_when_written
 from tempcons.base.settings.swept import sweep_arguments, swept_settings
 from tempcons.errors import TempconsError
+from tempcons.networks.training.settings import precision_in_effect
 from tempcons.run.record import NOT_IN_KEY, affects_result, input_contents
+from tempcons.run.sweep.gpu import expects_gpu
 
 
 def job_key(config: DictConfig) -> str:
-    """Hash all that affects a job's result to 16 hex digits. A clip counts by its content, and not by its name."""
+    """Hash all that affects a job's result to 16 hex digits. A clip counts by its content, and not by its name.
+
+    It covers the kind of machine, so that a job on a CPU doesn't replace the results of one on a GPU.
+    """
     relevant = OmegaConf.masked_copy(config, [str(name) for name in config if name not in NOT_IN_KEY])
     settings: Any = OmegaConf.to_container(relevant, resolve=True)
     unresolved: Any = OmegaConf.to_container(relevant)
@@ -34,7 +39,10 @@ def job_key(config: DictConfig) -> str:
     typed: Any = OmegaConf.to_container(overrides)
     of_flow = [name for name in map(setting_name, typed) if is_within(name, "family.flow")]
     values = flattened(settings, keep_empty=True) | {name: contents[name] for name in contents.keys() & {CLIP}}
-    return make_key("job", {"settings": values, "contents": contents, "origins": sorted([*defaults, *of_flow])})
+    on_gpu = expects_gpu(config.trainer.accelerator)
+    machine = "gpu" if on_gpu else precision_in_effect(config.trainer.precision, uses_gpu=False)
+    origins = sorted([*defaults, *of_flow])
+    return make_key("job", {"settings": values, "contents": contents, "origins": origins, "machine": machine})
 
 
 def run_name(folder: Path) -> str | None:

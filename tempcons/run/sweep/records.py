@@ -23,6 +23,8 @@ from tempcons.run.sweep.job import METRICS
 from tempcons.video.clip import DEMO
 
 Texts = dict[str, str]
+# What a run has computed with: the name of its column, and the setting in a record.
+HARDWARE = {"device": "trainer.accelerator", "precision": "used.precision"}
 ENTRIES = {"finished": str, "overrides": list, "settings": dict, "contents": dict, "code": dict, "sources": dict}
 
 
@@ -110,9 +112,9 @@ def _with_record(record: Record, stored: Mapping[str, Any]) -> Record:
     settings = _as_texts({name: TARGETS.get(str(value), value) for name, value in stored["settings"].items()})
     contents = stored["contents"]
     paths = {name: settings[name] for name in contents}
-    values = settings | contents
-    # The clip, the device and a file's content can change although no setting does.
-    sources = {"machine": {name: values[name] for name in (CLIP, "trainer") if name in values}}
+    values = settings | contents | {column: settings[name] for column, name in HARDWARE.items() if name in settings}
+    # The clip and a file's content can change although no setting does.
+    sources = {"machine": {CLIP: values[CLIP]} if CLIP in values else {}}
     sources |= record.sources
     sources |= {source: _as_texts(given) for source, given in stored["sources"].items()}
     sources |= {f"{name}={path}": {name: contents[name]} for name, path in paths.items()}

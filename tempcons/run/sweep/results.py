@@ -1,6 +1,5 @@
 """Reads a sweep, or any single runs, into pandas tables: the jobs, and the metrics of the finished ones."""
 
-import json
 import shlex
 from collections.abc import Hashable, Iterator, Mapping
 from contextlib import suppress
@@ -19,6 +18,7 @@ from tempcons.run.record import used_settings
 from tempcons.run.saved.earlier_releases import saved_domain
 from tempcons.run.sweep.clips import clip_columns
 from tempcons.run.sweep.folders import Folders, as_paths, is_sweep, root_of
+from tempcons.run.sweep.pairs import methods_in
 from tempcons.run.sweep.study import Study, read_study
 
 # e_warp_2: e_warp with a flow network not used in training.
@@ -156,8 +156,7 @@ def metrics_of(study: Study) -> pd.DataFrame:
 
 def job_rows(study: Study, job: str, settings: str) -> Iterator[dict[str, Any]]:
     """Yield one row of :func:`read_metrics` for each method in a job's ``metrics.json``."""
-    record = study.records[job]
-    config = record.settings or _saved_settings(study.root / job)
+    config = study.records[job].settings or _saved_settings(study.root / job)
     job_info = {
         "job": job,
         "edit": config.get("edit.name", "codes"),
@@ -169,22 +168,21 @@ def job_rows(study: Study, job: str, settings: str) -> Iterator[dict[str, Any]]:
     }
     if codes := config.get("codes"):  # they stand for both, and the clip is optional
         job_info |= {"edit": Path(codes).stem, "clip": codes}
-    document = json.loads(record.result)
-    methods = {**document, **document.get("controls", {})}
+    document = study.documents[job]
+    methods = methods_in(document)
     reconstruction = {f"reconstruction_{name}": value for name, value in document.get("reconstruction", {}).items()}
     result = next(name for name in reversed(STAGES) if name in methods)
     for name, values in methods.items():
-        if "e_warp" in values:
-            second_flow_errors = [flow["e_warp"] for flow in values.get("second_flow", {}).values()]
-            known = values | reconstruction
-            measured = {key: known.get(key) for key in METRIC_COLUMNS} | {
-                "e_warp_2": second_flow_errors[0] if second_flow_errors else None,
-                "lpips": values.get("distance"),
-            }
-            if name == MOVED:  # without a motion step, ``change`` already compares like with like
-                measured |= gains_of_phases(methods)
-            measured[MOTION_STEP] = has_motion_step(name, MOVED in methods, config)
-            yield {**job_info, "method": name, "is_result": name == result, **measured}
+        second_flow_errors = [flow["e_warp"] for flow in values.get("second_flow", {}).values()]
+        known = values | reconstruction
+        measured = {key: known.get(key) for key in METRIC_COLUMNS} | {
+            "e_warp_2": second_flow_errors[0] if second_flow_errors else None,
+            "lpips": values.get("distance"),
+        }
+        if name == MOVED:  # without a motion step, ``change`` already compares like with like
+            measured |= gains_of_phases(methods)
+        measured[MOTION_STEP] = has_motion_step(name, MOVED in methods, config)
+        yield {**job_info, "method": name, "is_result": name == result, **measured}
 
 
 def _saved_settings(run: Path) -> dict[str, Any]:

@@ -1,8 +1,9 @@
 """The jobs of a table, with the settings in which they differ. Sweeps and single runs get both from their records."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby
+from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +13,7 @@ from tempcons.base.settings.argument import is_within
 from tempcons.base.settings.quoting import CLIP
 from tempcons.errors import InputError
 from tempcons.run.sweep.folders import Folders, root_of, sweeps_and_runs
+from tempcons.run.sweep.pairs import Document, read_documents
 from tempcons.run.sweep.records import Record, load_if_saved, read_record, with_known_values
 from tempcons.run.sweep.selection import select_jobs
 
@@ -30,6 +32,8 @@ class Study:
     clips: dict[str, str]  # the name of each job's clip, also if all have the same
     left_out: list[str]  # the clips that only earlier commands of a sweep have named
     records: dict[str, Record]  # those of the finished jobs, by their names
+    documents: dict[str, Document]  # their metrics, on the pairs that all jobs of a clip have
+    warnings_on_pairs: list[str]
 
 
 def read_study(folders: Folders, latest: bool = False, experiment: str | None = None, all_clips: bool = False) -> Study:
@@ -57,7 +61,8 @@ def read_study(folders: Folders, latest: bool = False, experiment: str | None = 
     left_out = [clip for clip in dict.fromkeys(clips) if clip and clip not in covered]
     clips_of_jobs = {job: clip for job, clip in zip(names, kept, strict=True) if clip}
     done = {name: record for name, record in zip(names, records, strict=True) if record.state == "done"}
-    return Study(root, jobs.rename_axis("job"), clips_of_jobs, left_out, done)
+    documents, warnings = read_documents(root, done, clips_of_jobs)
+    return Study(root, jobs.rename_axis("job"), clips_of_jobs, left_out, done, documents, warnings)
 
 
 def _read_records(folders: Folders, latest: bool, experiment: str | None) -> tuple[list[Record], list[Record]]:
@@ -94,13 +99,25 @@ def _columns(records: Sequence[Record]) -> list[str]:
         values = {record.values.get(name) for record in counted if record.state == "done" or name in record.values}
         return len(values) > 1
 
-    columns = list(filter(differs, dict.fromkeys(candidates)))
+    columns = [*filter(differs, dict.fromkeys(candidates)), *_differing_hardware(done)]
     for equals in grouped(done, columns, lambda record: record.values):
         for name in _differing([record.values for record in equals]):
             recorded = {record.values[name] for record in equals if name in record.values}  # a release may lack it
             if len(recorded) > 1 and not is_within(name, *DERIVED):
                 columns.append(name)
     return list(dict.fromkeys(columns))
+
+
+def _differing_hardware(done: Sequence[Record]) -> Iterator[str]:
+    """Yield "device" if the runs' devices differ, and "precision" if one setting of it has meant different ones."""
+
+    def differs(name: str, records: Sequence[Record]) -> bool:
+        return len({record.values[name] for record in records if name in record.values}) > 1
+
+    if differs("device", done):
+        yield "device"
+    if any(differs("precision", runs) for runs in grouped(done, ["device", "trainer.precision"], attrgetter("values"))):
+        yield "precision"
 
 
 def _differing(mappings: Sequence[dict[str, str]]) -> list[str]:

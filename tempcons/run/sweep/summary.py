@@ -1,19 +1,18 @@
 """Says what a sweep found: each variant's metrics, and with several clips or seeds, how the variants differ."""
 
-import textwrap
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 import pandas as pd
 
 from tempcons.errors import ConfigError, near_names
-from tempcons.run.metrics.table import aligned_blocks
 from tempcons.run.sweep.clips import clip_columns, describe_differences, describe_earlier_clips, describe_left_out
 from tempcons.run.sweep.columns import Notation, heading_of, measured_columns
 from tempcons.run.sweep.effects import describe_missing_effects
+from tempcons.run.sweep.records import HARDWARE
+from tempcons.run.sweep.sections import Section
 from tempcons.run.sweep.study import VERSION, Study
-from tempcons.run.sweep.tables import Caveat, to_markup
 from tempcons.run.sweep.variants import (
     COMPARED,
     FRAMES,
@@ -31,6 +30,7 @@ SPREAD = "Each value is the mean ± the standard deviation over the {unit}s."
 NO_MEANS = "Fewer than two clips have a result for every setting, so the clips aren't averaged."
 UNEQUAL_SEEDS = "The rows don't all have the same seeds, so compare them seed by seed, and not by their means."
 OTHER_FRAMES = "Rows that differ in {names} were measured on other frames, so they can't be compared."
+OTHER_HARDWARE = "Rows that differ in {names} ran on other hardware, so they can't be compared."
 OTHER_VERSIONS = f"Rows that differ in {VERSION} were made by other code, or equal settings gave another result."
 # What the columns of a table with a motion step mean, by their headings.
 OF_GAINS = {
@@ -42,27 +42,6 @@ DIFFERENCES = (
     "Each value is the mean ± the standard deviation of the difference, over the {unit}s that both rows have. "
     f"A star means that a paired t-test gives p < {SIGNIFICANCE}. The other differences may be noise."
 )
-
-
-@dataclass(frozen=True, eq=False)
-class Section:
-    """A table of texts, with a title above it and sentences below it. These may be empty."""
-
-    title: str
-    labels: pd.DataFrame  # the columns that name the rows. The index numbers the variants from 1.
-    values: pd.DataFrame
-    warnings: tuple[str, ...] = ()  # what limits the figures
-    explanations: tuple[str, ...] = ()  # what the columns mean
-
-    @property
-    def note(self) -> str:
-        """All sentences below the table."""
-        return " ".join([*self.warnings, *self.explanations])
-
-    @property
-    def cells(self) -> pd.DataFrame:
-        """All columns of the table."""
-        return self.labels.join(self.values)
 
 
 def summarise(
@@ -94,11 +73,10 @@ def summarise(
     if any(len(section.values.columns.drop(LOWER, errors="ignore")) for section in comparisons):
         comparisons[-1] = replace(comparisons[-1], explanations=(DIFFERENCES.format(unit=unit),))
 
-    warnings = warnings_on_rows(table, variants)
+    on_clips = []
     if clip_columns(table) and not each_clip:
-        warnings += warnings_on_clips(table, table if study is None else study.jobs, variants, shown)
-    warnings += describe_earlier_clips(study.left_out if study else [])
-    warnings += [] if has_spread(variants) else [ONE_SEED]
+        on_clips = warnings_on_clips(table, table if study is None else study.jobs, variants, shown)
+    warnings = warnings_on_table(table, variants, study, on_clips)
     first, *others = comparisons if results.values.empty else [results, *comparisons]
     return [replace(first, warnings=tuple(warnings), explanations=(*explanations, *first.explanations)), *others]
 
@@ -132,23 +110,32 @@ def compared_sections(variants: list[Variant], labels: pd.DataFrame, table: pd.D
     return sections
 
 
-def warnings_on_rows(table: pd.DataFrame, variants: list[Variant]) -> list[str]:
-    """Return what a reader must know before comparing the rows."""
-    warnings = describe_missing_effects(table) + describe_poor_reconstructions(table)
-    if names := [name for name in FRAMES if len({variant.settings.get(name) for variant in variants}) > 1]:
-        warnings.append(OTHER_FRAMES.format(names=" or ".join(names)))
+def warnings_on_table(
+    table: pd.DataFrame, variants: list[Variant], study: Study | None, on_clips: Sequence[str]
+) -> list[str]:
+    """Return what a reader must know before comparing the rows of a table of settings.
+
+    Args:
+        on_clips: the warnings that say which clips the rows cover.
+    """
+    warnings = describe_missing_effects(table)
+    for names, text in (FRAMES, OTHER_FRAMES), (HARDWARE, OTHER_HARDWARE):
+        if differing := [name for name in names if len({variant.settings.get(name) for variant in variants}) > 1]:
+            warnings.append(text.format(names=" or ".join(differing)))
     if VERSION in table:
         warnings.append(OTHER_VERSIONS)
     if has_spread(variants) and len({frozenset(variant.metrics.index) for variant in variants}) > 1:
         warnings.append(UNEQUAL_SEEDS)
-    return warnings
+    warnings += [*on_clips, *warnings_on_jobs(table, study)]
+    return warnings if has_spread(variants) else [*warnings, ONE_SEED]
 
 
-def describe_poor_reconstructions(table: pd.DataFrame) -> list[str]:
-    """Return a sentence that counts the jobs whose reconstruction is poor, if there are any."""
+def warnings_on_jobs(table: pd.DataFrame, study: Study | None) -> list[str]:
+    """Return what limits any table of these jobs: poor reconstructions, and the pairs and clips that it leaves out."""
     poor = int(table.reconstruction_is_poor.sum())
     text = f"The reconstruction is poor in {poor} of {len(table)} jobs, which may show another person."
-    return [text] if poor else []
+    of_study = [*study.warnings_on_pairs, *describe_earlier_clips(study.left_out)] if study else []
+    return [text, *of_study] if poor else of_study
 
 
 def warnings_on_clips(table: pd.DataFrame, jobs: pd.DataFrame, variants: list[Variant], shown: list[str]) -> list[str]:
@@ -201,21 +188,3 @@ def format_comparison(comparison: VariantPair, notations: Mapping[str, Notation]
         star = " *" if comparison.is_significant(metric) else ""
         cells[heading_of(metric)] = notation.format(comparison.differences(metric), sign="+") + star
     return cells
-
-
-def summary_text(sections: list[Section], kind: str, command: str) -> str:
-    """Format a summary as Markdown ("md") or LaTeX ("tex"), below its command."""
-    parts: list[str | pd.DataFrame] = []
-    for section in sections:
-        parts += [section.title, section.cells, Caveat(" ".join(section.warnings)), " ".join(section.explanations)]
-    return to_markup([part for part in parts if len(part)], kind, command)
-
-
-def terminal_text(sections: list[Section], width: int) -> str:
-    """Format the summary for a terminal. Columns that don't fit into ``width`` characters continue below."""
-    paragraphs = []
-    for section in sections:
-        lines = [list(section.cells), *section.cells.to_numpy().tolist()]
-        note = textwrap.fill(section.note, width, break_long_words=False, break_on_hyphens=False)  # it may name files
-        paragraphs += [section.title, *aligned_blocks(lines, len(section.labels.columns), width), note]
-    return "\n\n".join(filter(None, paragraphs))

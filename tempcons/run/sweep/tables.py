@@ -5,8 +5,6 @@ Semantic Video Editing", ECCV 2022, Tables 1 to 3. The printed average of dvp in
 rows, which is 0.1998.
 """
 
-import re
-from collections.abc import Sequence
 from pathlib import Path
 
 import pandas as pd
@@ -15,21 +13,17 @@ from tempcons.base.settings.quoting import CLIP
 from tempcons.consistency.stage_names import CONTROLS
 from tempcons.errors import InputError
 from tempcons.run.metrics.table import decimals_for
-from tempcons.run.sweep.clips import clip_columns, common_clips, describe_left_out
+from tempcons.run.sweep.clips import clip_columns, common_clips, describe_differences, describe_left_out
 from tempcons.run.sweep.columns import heading_of, measured_columns
-from tempcons.run.sweep.results import METRIC_COLUMNS, MOTION_STEP, PERCENTAGES
+from tempcons.run.sweep.results import METRIC_COLUMNS, MOTION_STEP, PERCENTAGES, metrics_of
+from tempcons.run.sweep.sections import MARKUPS, Section
+from tempcons.run.sweep.study import Study
+from tempcons.run.sweep.summary import warnings_on_table
+from tempcons.run.sweep.variants import group_jobs
 
 PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
 DOMAINS = {"1": "out", "2": "in"}
-MARKUPS = ("md", "tex")
 FORMATS = (*MARKUPS, "csv")
-LATEX_COMMANDS = {"\\": "backslash", "~": "asciitilde", "^": "asciicircum", "<": "less", ">": "greater", "|": "bar"}
-LATEX_ESCAPES = {ord(sign): rf"\text{name}{{}}" for sign, name in LATEX_COMMANDS.items()}
-LATEX_ESCAPES |= {ord(sign): f"\\{sign}" for sign in "&%$#_{}"}
-
-
-class Caveat(str):
-    """A sentence that limits the figures of a table. It is printed in LaTeX too."""
 
 
 def jobs_table(jobs: pd.DataFrame, metrics: pd.DataFrame) -> pd.DataFrame:
@@ -126,48 +120,21 @@ def to_csv(table: pd.DataFrame) -> str:
     return table.to_csv(index=False, lineterminator="\n")
 
 
-def to_text(table: pd.DataFrame, kind: str, command: str, notes: Sequence[str] = ()) -> str:
-    """Format a table as Markdown ("md") or LaTeX booktabs ("tex"), between its command and its warnings."""
+def summarise_paper(study: Study, number: str | None = None) -> tuple[pd.DataFrame, Section]:
+    """Return a study's :func:`paper_table`, and its texts with the warnings of ``sweep table``."""
+    metrics, on_clips = on_common_clips(metrics_of(study), study.jobs)
+    table = paper_table(metrics, number)
+    jobs = jobs_table(study.jobs, metrics[metrics.job.isin(select_methods(metrics, number).job)])
+    if of_clips := clip_columns(jobs):
+        on_clips += describe_differences(jobs, of_clips[0], of_clips[1:])
+    warnings = warnings_on_table(jobs, group_jobs(jobs), study, on_clips)
+
     hidden = [name for name in table if name in METRIC_COLUMNS or table[name].isna().all()]
     start = table.columns.get_loc(METRIC_COLUMNS[0])
     before = table.columns[:start].difference(hidden, sort=False)
     after = table.columns[start:].difference(hidden, sort=False)
-    cells = format_cells(table[[*before, *measured_columns(table), *after]])
-    return to_markup([cells.rename(columns=heading_of), *map(Caveat, notes)], kind, command)
-
-
-def to_markup(parts: Sequence[str | pd.DataFrame], kind: str, command: str) -> str:
-    """Join sentences and tables of texts as Markdown or LaTeX, below their command."""
-    if kind == "tex":
-        return "".join(map(_to_latex, (command, *parts)))
-    paragraphs = [
-        _escape_markdown(part)
-        if isinstance(part, str)
-        else part.map(_escape_markdown).to_markdown(index=False, disable_numparse=True)
-        for part in parts
-    ]
-    fence = "`" * (1 + max(map(len, re.findall("`+", command)), default=0))
-    return "\n\n".join([fence + command + fence, *paragraphs]) + "\n"
-
-
-def _to_latex(part: str | pd.DataFrame) -> str:
-    """Format a table or a :class:`Caveat`. Other sentences become comments, from which to write a caption."""
-    if isinstance(part, Caveat):
-        return rf"\par{{\footnotesize {_escape_latex(part)}\par}}" + "\n"
-    if isinstance(part, str):
-        return f"% {' '.join(part.splitlines())}\n"
-    return part.map(_escape_latex).rename(columns=_escape_latex).to_latex(index=False)
-
-
-def _escape_latex(text: str) -> str:
-    """Escape the special characters, and those that TeX would join, or read as an argument of the last row's end."""
-    escaped = " ".join(text.splitlines()).translate(LATEX_ESCAPES)
-    return re.sub(r"^[\[*]|-(?=-)", r"{\g<0>}", escaped)
-
-
-def _escape_markdown(text: str) -> str:
-    """Escape the characters that would end a cell, or start code, a tag, emphasis or the target of a link."""
-    return re.sub(r"[\\|`]|[<*](?=\S)|(?<=\])\(", r"\\\g<0>", " ".join(text.splitlines()))
+    values = format_cells(table[[*measured_columns(table), *after]]).rename(columns=heading_of)
+    return table, Section("", format_cells(table[before]), values, tuple(warnings))
 
 
 def format_cells(table: pd.DataFrame) -> pd.DataFrame:

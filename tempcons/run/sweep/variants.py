@@ -11,6 +11,7 @@ import pandas as pd
 from scipy.special import stdtrit
 
 from tempcons.run.sweep.clips import clip_columns, common_clips
+from tempcons.run.sweep.records import HARDWARE
 from tempcons.run.sweep.results import METRIC_COLUMNS
 from tempcons.run.sweep.study import grouped
 
@@ -125,10 +126,10 @@ def has_spread(variants: list[Variant]) -> bool:
 def compare_variants(variants: list[Variant]) -> list[VariantPair]:
     """Compare each variant with the first one that has several clips or seeds, among those of the same edit and clip.
 
-    If only edits are swept, they are compared with each other. Variants on other frames are never compared.
+    If only edits are swept, they are compared with each other. Variants on other frames or hardware never are.
     """
     comparisons = []
-    for on_same_frames in grouped(variants, FRAMES, lambda variant: variant.settings):
+    for on_same_frames in grouped(variants, [*FRAMES, *HARDWARE], lambda variant: variant.settings):
         groups = grouped(on_same_frames, INPUTS, lambda variant: variant.settings)
         for group in filter(has_spread, groups if len(groups) < len(on_same_frames) else [on_same_frames]):
             reference = next(variant for variant in group if has_spread([variant]))

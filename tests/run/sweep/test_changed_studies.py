@@ -5,6 +5,7 @@ import random
 import re
 import shlex
 import shutil
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -12,9 +13,12 @@ import yaml
 from command_line import train
 from lab import write
 from sweep_app import metrics
+from test_machines import machine_with
 
 import tempcons
 from tempcons.base.cache import write_json
+from tempcons.base.runtime.process_state import preserve_environment
+from tempcons.run.sweep.summary import OTHER_HARDWARE
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_plots")]
 
@@ -38,7 +42,8 @@ class Lab:
         e_warp *= 1 - config.recipe.alpha
         folder.mkdir(parents=True, exist_ok=True)
         write_json(folder / "metrics.json", {"direct": metrics(9e-4, 0.0), "phase2": metrics(e_warp, 0.01)})
-        write_json(folder / "manifest.json", {"settings": config.composed})
+        used = {"used": {"precision": config.trainer.used_precision}}
+        write_json(folder / "manifest.json", {"settings": config.composed | used})
         self.after_job()
         return {"e_warp": e_warp}
 
@@ -148,12 +153,61 @@ def test_typing_what_the_default_chose_is_no_difference(study):
     assert "Left out" not in study.table()
 
 
-def test_the_device_that_the_default_chose_is_a_column(study, monkeypatch):
-    monkeypatch.setattr("tempcons.run.record.has_usable_gpu", lambda: True)
-    study.run(STUDY.replace("0.01,0.12", "0.04"))
-    assert set(map(tuple, tempcons.read_jobs(FOLDER)[["alpha", "trainer"]].to_numpy())) == {
-        *(("0.01", "cpu"), ("0.12", "cpu"), ("0.04", "gpu"))
-    }
+@contextmanager
+def a_card(works=True, capability="8.6"):
+    """Give the machine a GPU, as far as a sweep and a run's settings can tell."""
+    with pytest.MonkeyPatch.context() as patch, preserve_environment():
+        machine_with(patch, "a card", capability, works)
+        patch.setattr("torch.cuda.empty_cache", lambda: None)
+        patch.setattr("tempfile.tempdir", str(Path.cwd()))  # for the card's lock
+        yield
+
+
+def hardware_of_jobs(name):
+    return set(map(tuple, tempcons.read_jobs(FOLDER)[["alpha", name]].to_numpy()))
+
+
+def test_jobs_of_a_cpu_run_again_on_a_gpu_and_keep_their_results(study):
+    with a_card():
+        study.run(STUDY)
+        assert len(study.ran) == 6
+        study.run(STUDY)
+    assert "device" not in tempcons.read_jobs(FOLDER)
+    assert study.rows() == THREE_CLIPS
+    study.run(STUDY)
+    assert len(study.ran) == 6
+    assert len(list(Path(FOLDER).glob("*/metrics.json"))) == 12
+
+
+@pytest.mark.parametrize(("card", "setting"), [({"works": False}, ""), ({"capability": "7.5"}, "precision=bf16-mixed")])
+def test_a_job_runs_again_once_the_card_can_do_what_it_asks_for(lab, card, setting):
+    command = f"-m clip.path=clips/a.mp4 alpha=0.1 {setting and 'trainer.' + setting}"
+    counts = []
+    for properties in (card, card, {}, {}):
+        with a_card(**properties):
+            lab.run(command)
+        counts.append(len(lab.ran))
+    assert counts == [1, 1, 2, 2]
+
+
+def test_rows_of_other_devices_get_a_column_and_are_not_compared(study):
+    with a_card():
+        study.run(STUDY.replace("0.01,0.12", "0.04"))
+    assert hardware_of_jobs("device") == {("0.01", "cpu"), ("0.12", "cpu"), ("0.04", "gpu")}
+    assert study.rows()[4:] == ["alpha device e_warp", "0.12 cpu (-0.44 ± 0.48)e-4"]
+    for action in ("table", "paper"):
+        assert OTHER_HARDWARE.format(names="device") in study.run(f"sweep {action} {FOLDER}").out
+
+
+def test_the_precision_that_a_cpu_chose_counts_but_a_swept_one_is_compared(lab, monkeypatch):
+    for has_bfloat16, alphas in (False, "0.01,0.12"), (True, "0.12"):
+        monkeypatch.setattr("torch.cpu._is_avx512_bf16_supported", lambda value=has_bfloat16: value)
+        lab.run(STUDY.replace("0.01,0.12", alphas))
+    assert len(lab.ran) == 9
+    assert hardware_of_jobs("precision") == {("0.01", "32-true"), ("0.12", "bf16-mixed")}
+    assert "Differences" not in lab.table()
+    lab.run("-m clip.path=clips trainer.precision=32-true,bf16-mixed sweep.name=swept")
+    assert "Differences from trainer.precision=32-true" in lab.table(folder="outputs/sweeps/swept")
 
 
 def test_a_typed_value_is_not_the_job_of_a_default_that_only_hydra_resolves_to_it(lab):

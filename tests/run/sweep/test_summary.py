@@ -17,8 +17,10 @@ from tempcons.run.sweep import page
 from tempcons.run.sweep.effects import ALPHA_UNUSED, describe_missing_effects
 from tempcons.run.sweep.plot import CURVES, ESTIMATES, plot_differences, plot_settings, plot_training
 from tempcons.run.sweep.results import read_jobs, read_metrics
-from tempcons.run.sweep.summary import UNEQUAL_SEEDS, summarise, summary_text, terminal_text
-from tempcons.run.sweep.tables import jobs_table
+from tempcons.run.sweep.sections import summary_text, terminal_text
+from tempcons.run.sweep.study import read_study
+from tempcons.run.sweep.summary import UNEQUAL_SEEDS, summarise
+from tempcons.run.sweep.tables import jobs_table, summarise_paper
 from tempcons.run.sweep.variants import ONE_SEED, Variant, VariantPair
 
 pytestmark = pytest.mark.slow
@@ -239,3 +241,14 @@ def test_notes_explain_only_the_shown_columns_and_latex_prints_the_warnings(tmp_
     assert "±" not in text("seeds")
     for column in ("e_warp", "lower e_warp"):
         assert rf"\par{{\footnotesize {UNEQUAL_SEEDS}\par}}" in text(column).splitlines()
+
+
+def test_the_papers_table_has_the_warnings_of_the_other(tmp_path):
+    sweep_of(tmp_path, {"r_factor=1 clip.start=0": [4], "r_factor=2 clip.start=0": [4], "r_factor=1 clip.start=5": [5]})
+    path = tmp_path / "job00" / "metrics.json"
+    write_json(path, json.loads(path.read_bytes()) | {"reconstruction": {"is_poor": True}})
+    study = read_study(tmp_path)
+    [results] = summarise(jobs_table(study.jobs, read_metrics(tmp_path)), study)
+    assert summarise_paper(study)[1].warnings == results.warnings
+    for finding in ("poor in 1 of 3", "clip.start", ONE_SEED):
+        assert finding in results.note
