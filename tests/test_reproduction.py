@@ -125,7 +125,7 @@ def test_a_users_beard_mapper_and_the_literal_recipe_complete_a_row(folder, caps
     finally:
         beard.unlink()
     assert re.search(
-        r"beard +\| latent_transformer .*0\.0064",
+        r"beard +\| latent transformer .*0\.0064",
         run(["sweep", "paper", "outputs/sweeps/beard", "--table=2"], folder, capsys).out,
     )
     [manifest] = folder.glob("outputs/sweeps/beard/*/manifest.json")

@@ -11,8 +11,9 @@ from experiments.paper.tables import spread
 from experiments.table import QUIET, Command, Job, Options, Row, Table, markdown
 from tempcons.base.settings.folders import CONF
 from tempcons.consistency.stage_names import MOVED, WARP
-from tempcons.run.sweep.methods import ERRORS, METRICS, MethodComparison, compare_methods, format_wins
+from tempcons.run.sweep.methods import METRICS, MethodComparison, compare_methods
 from tempcons.run.sweep.results import METRIC_COLUMNS, MOTION_STEP, RECONSTRUCTION, metrics_of
+from tempcons.run.sweep.rivals import ERRORS, format_wins
 from tempcons.run.sweep.study import read_study
 from tempcons.run.sweep.tables import methods_table
 

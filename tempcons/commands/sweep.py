@@ -40,6 +40,7 @@ def main(arguments: Sequence[str]) -> None:
     parser.add_argument("--out", type=Path, metavar="FOLDER", help="write the plot, or a table in all formats, here")
     parser.add_argument("--table", choices=("1", "2", "3"), help="number of the paper's table")
     parser.add_argument("--methods", action="store_true", help="compare the methods that each job has measured")
+    parser.add_argument("--wins", metavar="METHOD", help="with --methods, count its wins; default: the result")
     parser.add_argument("--each-clip", action="store_true", help="give each clip its own rows in the table")
     parser.add_argument("--all-clips", action="store_true", help="add the clips that only earlier commands had")
     parser.add_argument("--columns", type=_names, metavar="A,B", help="the table's columns, such as e_warp,lpips")
@@ -49,6 +50,8 @@ def main(arguments: Sequence[str]) -> None:
     options = parser.parse_intermixed_args(arguments)
     if (options.methods or options.each_clip or options.columns) and options.command != "table":
         parser.error(f"--methods, --each-clip and --columns belong to table; leave them out of {options.command}")
+    if options.wins and not options.methods:
+        parser.error("--wins chooses among the methods; use it with table --methods")
     if options.columns and options.format == "csv":
         parser.error("a CSV file has all columns; leave --columns out")
     with report_errors():
@@ -107,9 +110,11 @@ def summary_of(study: Study, options: argparse.Namespace) -> tuple[pd.DataFrame,
     if options.command == "paper":
         table, section = summarise_paper(study, options.table)
         return table, [section]
-    make_table, make_sections = (methods_table, summarise_methods) if options.methods else (jobs_table, summarise)
-    table = make_table(study.jobs, metrics_of(study))
-    return table, make_sections(table, study, options.each_clip, options.columns)
+    if options.methods:
+        table = methods_table(study.jobs, metrics_of(study))
+        return table, summarise_methods(table, study, options.each_clip, options.columns, options.wins)
+    table = jobs_table(study.jobs, metrics_of(study))
+    return table, summarise(table, study, options.each_clip, options.columns)
 
 
 def command_of(options: argparse.Namespace) -> str:

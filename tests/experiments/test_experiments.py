@@ -56,5 +56,5 @@ def test_one_command_runs_table_3_and_one_reads_it(tmp_path, capsys):
     subprocess.run([*app, f"output.root={tmp_path}"], env=paths, check=True, capture_output=True)
     main(["paper", f"{tmp_path}/sweeps/table3", "--table", "3"])
     shown = capsys.readouterr().out
-    for part in ("latent", "0.0064", "0.0057", "flow_warped_mean", "experiment=table3"):
+    for part in ("latent", "0.0064", "0.0057", "mean along the flow", "experiment=table3"):
         assert part in shown

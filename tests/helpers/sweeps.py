@@ -1,6 +1,7 @@
 """Folders of finished sweeps, without running one."""
 
 import json
+import re
 from pathlib import Path
 
 import pandas as pd
@@ -63,3 +64,8 @@ def write_sweep(folder: Path) -> Path:
     failed = write_job(folder / "job4", "lambda_r=9", "alpha=1")
     write_json(failed / "status.json", {"state": "failed", "error": "clip: no such file <i>"})
     return folder
+
+
+def plain(markdown: str) -> str:
+    """Return a table without its arrows and its bold type."""
+    return re.sub(r"\*\*| (↓|↑|→1)", "", markdown)

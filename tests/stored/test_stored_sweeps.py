@@ -3,15 +3,19 @@
 import io
 import json
 import os
+import re
 import shutil
 from pathlib import Path
 
 import pandas as pd
 import pytest
+from sweeps import plain
 
 import tempcons
 from tempcons.commands.sweep import main
+from tempcons.consistency.stage_names import CONTROLS
 from tempcons.run.saved.repeat import repeat_arguments
+from tempcons.run.sweep.titles import titles_of
 
 STORED = Path(__file__).parent
 SWEEPS = ["20c94c1/sweep", "66624ae/sweep"]
@@ -40,8 +44,12 @@ def copy_of(sample: str, folder: Path, reverse_times: bool = False) -> Path:
 
 
 def rows_of(text: str) -> list[list[str]]:
-    """Return the words in each row of Markdown tables, without the notes around them; or in each line of plain text."""
-    lines = text.strip().splitlines()
+    """Return the words in each row of Markdown tables, without the notes around them; or in each line of plain text.
+
+    Methods get the names that they have today.
+    """
+    titles = titles_of(["direct", "phase1", "phase2", *CONTROLS])
+    lines = re.sub(r"(?<=\| )\w+(?= +\|)", lambda key: titles.get(key[0], key[0]), plain(text)).strip().splitlines()
     rows = [line for line in lines if line.startswith("| ")]
     return [row.split() for row in rows or lines]
 

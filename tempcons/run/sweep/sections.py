@@ -2,8 +2,9 @@
 
 import re
 import textwrap
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from enum import Enum
 
 import pandas as pd
 
@@ -13,6 +14,21 @@ MARKUPS = ("md", "tex")
 LATEX_COMMANDS = {"\\": "backslash", "~": "asciitilde", "^": "asciicircum", "<": "less", ">": "greater", "|": "bar"}
 LATEX_ESCAPES = {ord(sign): rf"\text{name}{{}}" for sign, name in LATEX_COMMANDS.items()}
 LATEX_ESCAPES |= {ord(sign): f"\\{sign}" for sign in "&%$#_{}"}
+BOLD = "An arrow points to the better values. The best one is bold, among the rows that can be compared."
+
+
+class Aim(Enum):
+    """Which values of a metric are better. Each has its arrow in Markdown and in LaTeX."""
+
+    LOW = "↓", r"$\downarrow$"
+    HIGH = "↑", r"$\uparrow$"
+    ONE = "→1", r"$\rightarrow 1$"
+
+    def cost(self, values: pd.Series) -> pd.Series:
+        """Convert values so that the lower one is better."""
+        if self is Aim.ONE:
+            return (values - 1).abs()
+        return values if self is Aim.LOW else -values
 
 
 @dataclass(frozen=True, eq=False)
@@ -24,6 +40,8 @@ class Section:
     values: pd.DataFrame
     warnings: tuple[str, ...] = ()  # what limits the figures
     explanations: tuple[str, ...] = ()  # what the columns mean
+    aims: Mapping[str, Aim] = field(default_factory=dict)  # by heading
+    best: Mapping[str, list[int]] = field(default_factory=dict)  # by heading, the positions of the bold rows
 
     @property
     def note(self) -> str:
@@ -56,19 +74,38 @@ def terminal_text(sections: Sequence[Section], width: int) -> str:
 
 
 def _markdown_parts(section: Section) -> Iterator[str]:
+    cells = _marked_cells(section, _escape_markdown, "**{}**", {aim: aim.value[0] for aim in Aim})
     yield _escape_markdown(section.title)
-    yield section.cells.map(_escape_markdown).to_markdown(index=False, disable_numparse=True)
+    yield cells.to_markdown(index=False, disable_numparse=True)
     yield _escape_markdown(" ".join(section.warnings))
-    yield _escape_markdown(" ".join(section.explanations))
+    yield _escape_markdown(_legend(section))
 
 
 def _latex_parts(section: Section) -> Iterator[str]:
     """Yield a table with its warnings. The other sentences become comments, from which to write a caption."""
+    cells = _marked_cells(section, _escape_latex, r"\textbf{{{}}}", {aim: aim.value[1] for aim in Aim})
     yield _comment(section.title)
-    yield section.cells.map(_escape_latex).rename(columns=_escape_latex).to_latex(index=False)
+    yield cells.to_latex(index=False)
     if section.warnings:
         yield rf"\par{{\footnotesize {_escape_latex(' '.join(section.warnings))}\par}}" + "\n"
-    yield _comment(" ".join(section.explanations))
+    yield _comment(_legend(section))
+
+
+def _marked_cells(section: Section, escape: Callable[[str], str], bold: str, arrows: Mapping[Aim, str]) -> pd.DataFrame:
+    """Escape a table's texts. Then add the arrows to its headings, and the format ``bold`` to its best values."""
+    columns = {}
+    for heading, column in section.cells.to_dict("list").items():
+        texts = list(map(escape, column))
+        for row in section.best.get(str(heading), ()):
+            texts[row] = bold.format(texts[row])
+        aim = section.aims.get(str(heading))
+        columns[escape(str(heading)) + (f" {arrows[aim]}" if aim else "")] = texts
+    return pd.DataFrame(columns)
+
+
+def _legend(section: Section) -> str:
+    has_bold = any(section.best.get(heading) for heading in section.values)
+    return " ".join([*section.explanations, *([BOLD] if has_bold else [])])
 
 
 def _comment(text: str) -> str:

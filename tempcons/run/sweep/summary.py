@@ -8,14 +8,15 @@ import pandas as pd
 
 from tempcons.errors import ConfigError, near_names
 from tempcons.run.sweep.clips import clip_columns, describe_differences, describe_earlier_clips, describe_left_out
-from tempcons.run.sweep.columns import Notation, heading_of, measured_columns
+from tempcons.run.sweep.columns import Notation, heading_of, measured_columns, with_best
 from tempcons.run.sweep.effects import describe_missing_effects
 from tempcons.run.sweep.records import HARDWARE
 from tempcons.run.sweep.sections import Section
-from tempcons.run.sweep.study import VERSION, Study
+from tempcons.run.sweep.study import VERSION, Study, grouped
 from tempcons.run.sweep.variants import (
     COMPARED,
     FRAMES,
+    INPUTS,
     ONE_SEED,
     SIGNIFICANCE,
     Variant,
@@ -61,6 +62,10 @@ def summarise(
     unit = variants[0].unit
     labels = pd.DataFrame([variant.settings for variant in variants], index=range(1, len(variants) + 1))
     results = Section("", labels, format_results(variants, table).set_axis(labels.index))
+    positions = range(len(variants))
+    groups = grouped(positions, [*FRAMES, *HARDWARE, *INPUTS], lambda position: variants[position].settings)
+    means = pd.concat([variant.metrics for variant in variants], keys=positions).groupby(level=0).mean()
+    results = with_best(results, means[measured_columns(table)], groups)
     results, *comparisons = with_columns([results, *compared_sections(variants, labels, table)], columns)
     comparisons = [section for section in comparisons if not section.values.empty]
 

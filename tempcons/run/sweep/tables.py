@@ -10,19 +10,21 @@ from pathlib import Path
 import pandas as pd
 
 from tempcons.base.settings.quoting import CLIP
-from tempcons.consistency.stage_names import CONTROLS
+from tempcons.consistency.stage_names import CONTROLS, SOURCE, WARP
 from tempcons.errors import InputError
 from tempcons.run.metrics.table import decimals_for
 from tempcons.run.sweep.clips import clip_columns, common_clips, describe_differences, describe_left_out
-from tempcons.run.sweep.columns import heading_of, measured_columns
+from tempcons.run.sweep.columns import heading_of, measured_columns, with_best
 from tempcons.run.sweep.results import METRIC_COLUMNS, MOTION_STEP, PERCENTAGES, metrics_of
 from tempcons.run.sweep.sections import MARKUPS, Section
 from tempcons.run.sweep.study import Study
 from tempcons.run.sweep.summary import warnings_on_table
+from tempcons.run.sweep.titles import titles_of
 from tempcons.run.sweep.variants import group_jobs
 
 PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
 DOMAINS = {"1": "out", "2": "in"}
+RIVALS = "Methods with the motion step compete apart from the others. The direct edit and the source are never bold."
 FORMATS = (*MARKUPS, "csv")
 
 
@@ -124,7 +126,8 @@ def summarise_paper(study: Study, number: str | None = None) -> tuple[pd.DataFra
     """Return a study's :func:`paper_table`, and its texts with the warnings of ``sweep table``."""
     metrics, on_clips = on_common_clips(metrics_of(study), study.jobs)
     table = paper_table(metrics, number)
-    jobs = jobs_table(study.jobs, metrics[metrics.job.isin(select_methods(metrics, number).job)])
+    selected = select_methods(metrics, number)
+    jobs = jobs_table(study.jobs, metrics[metrics.job.isin(selected.job)])
     if of_clips := clip_columns(jobs):
         on_clips += describe_differences(jobs, of_clips[0], of_clips[1:])
     warnings = warnings_on_table(jobs, group_jobs(jobs), study, on_clips)
@@ -134,7 +137,21 @@ def summarise_paper(study: Study, number: str | None = None) -> tuple[pd.DataFra
     before = table.columns[:start].difference(hidden, sort=False)
     after = table.columns[start:].difference(hidden, sort=False)
     values = format_cells(table[[*measured_columns(table), *after]]).rename(columns=heading_of)
-    return table, Section("", format_cells(table[before]), values, tuple(warnings))
+    labels = format_cells(table[before].assign(method=table.method.map(titles_of(table.method))))
+    section = Section("", labels, values, tuple(warnings), (RIVALS,))
+    return table, with_best(section, table[measured_columns(table)], _rival_rows(table, selected))
+
+
+def _rival_rows(table: pd.DataFrame, selected: pd.DataFrame) -> list[list[int]]:
+    """Return the rows of a :func:`paper_table` that differ only in their method, and agree in the motion step.
+
+    The direct edit and the source are what the others are measured against, so they are in no group.
+    """
+    names = [name for name in ("settings", "method") if name in table]
+    rows = table.join(selected.groupby(names)[MOTION_STEP].max(), on=names)
+    rows = rows[~rows.method.isin(["direct", WARP, SOURCE])]
+    keys = [name for name in ("edit", "domain", "settings", MOTION_STEP) if name in rows]
+    return [list(group.index) for _, group in rows.groupby(keys)]
 
 
 def format_cells(table: pd.DataFrame) -> pd.DataFrame:

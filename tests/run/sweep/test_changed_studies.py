@@ -13,6 +13,7 @@ import yaml
 from command_line import train
 from lab import write
 from sweep_app import metrics
+from sweeps import plain
 from test_machines import machine_with
 
 import tempcons
@@ -58,7 +59,7 @@ class Lab:
 
     def rows(self, flags="--columns clips,e_warp", folder=FOLDER):
         """Return the lines of all tables, with single blanks between the cells."""
-        lines = [line for line in self.table(flags, folder).splitlines() if line.startswith("| ")]
+        lines = [line for line in plain(self.table(flags, folder)).splitlines() if line.startswith("| ")]
         return [" ".join(line.replace("|", " ").split()) for line in lines]
 
 

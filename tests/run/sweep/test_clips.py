@@ -8,7 +8,7 @@ import numpy as np
 import pandas as pd
 import pytest
 from scipy.stats import ttest_rel
-from sweeps import sweep_of
+from sweeps import plain, sweep_of
 from tiny import ROOT
 
 from tempcons.base.cache import write_json
@@ -98,7 +98,7 @@ def test_a_stored_sweep_of_two_clips_keeps_its_figures(tmp_path, capsys):
 
     def errors(*flags):
         main(["table", folder, "--columns=e_warp", *flags])
-        return [line.split("|")[-2].strip() for line in capsys.readouterr().out.splitlines() if "e-4" in line]
+        return [line.split("|")[-2].strip() for line in plain(capsys.readouterr().out).splitlines() if "e-4" in line]
 
     assert errors("--each-clip") == ["4.78e-4", "0.68e-4", "1.38e-4", "0.37e-4"]
     assert errors() == ["(3.08 ± 2.40)e-4", "(0.53 ± 0.22)e-4", "(-2.55 ± 2.18)e-4"]

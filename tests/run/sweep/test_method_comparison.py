@@ -5,20 +5,24 @@ import io
 import pandas as pd
 import pytest
 import yaml
+from scipy.stats import ttest_rel
 from sweeps import write_job
 from tiny import ROOT
 
 from tempcons.base.cache import write_json
 from tempcons.commands.sweep import main
+from tempcons.consistency.stage_names import STAGES
 from tempcons.run.sweep.methods import summarise_methods
 from tempcons.run.sweep.results import metrics_of, read_metrics
 from tempcons.run.sweep.study import read_study
 from tempcons.run.sweep.tables import methods_table
+from tempcons.run.sweep.titles import TITLES, titles_of
 
 pytestmark = pytest.mark.slow
 
 STORED = ROOT.parent / "shared" / "stored" / "c96fc89" / "sweep"
 CONTROLS = ("warp_alone", "smoothed_codes", "source_alone")
+KEYS = {title: key for key, title in titles_of([*STAGES, *CONTROLS, "dvp", "recipe_paper", "frozen"]).items()}
 
 
 def write(folder, settings, config=None, **methods):
@@ -37,7 +41,14 @@ def sections_of(folder, **options):
 
 
 def column(section, name="e_warp"):
-    return dict(zip(section.cells.method, section.cells[name], strict=True))
+    """Return a column's cells by the keys of their methods, without the stars."""
+    return dict(zip(section.cells.method.map(KEYS), section.cells[name].str.removesuffix(" *"), strict=True))
+
+
+def bold_rows(text, heading):
+    """Return the method of each row of a Markdown table whose cell below a heading is bold."""
+    headings, *rows = ([cell.strip() for cell in line.split("|")] for line in text.splitlines() if line[:2] == "| ")
+    return [row[headings.index("method")] for row in rows if row[headings.index(heading)].startswith("**")]
 
 
 def test_each_clip_counts_once_however_large_its_errors_and_however_many_its_seeds(tmp_path):
@@ -46,7 +57,7 @@ def test_each_clip_counts_once_however_large_its_errors_and_however_many_its_see
     write(tmp_path, "clip.path=b.mp4 seed=0", direct=100, phase2=50, dvp=70)
     means, wins = sections_of(tmp_path)
     assert column(means) == {"direct": "+0.0 ± 0.0%", "phase2": "-30.0 ± 28.3%", "dvp": "-40.0 ± 14.1%"}
-    assert "phase2" in wins.title
+    assert TITLES["phase2"] in wins.title
     assert column(wins) == {"direct": "2 of 2", "dvp": "1 of 2"}
 
 
@@ -104,6 +115,48 @@ def test_the_command_names_a_failed_clip_and_has_every_method_in_its_csv(tmp_pat
     main(["table", str(tmp_path), "--methods", "--format=csv"])
     rows = pd.read_csv(io.StringIO(capsys.readouterr().out))
     assert list(rows.method) == 2 * ["direct", "phase2", "source_alone"]
+
+
+def test_the_user_chooses_whose_wins_are_counted_and_a_star_is_a_paired_test(tmp_path, capsys):
+    theirs, ours, others = [1, 2, 3], [2, 3.1, 3.9], [1.1, 2.1, 9]
+    for clip, *errors in zip("abc", theirs, ours, others, strict=True):
+        write(tmp_path, f"clip.path={clip}.mp4", direct=10, dvp=errors[0], phase2=errors[1], recipe_paper=errors[2])
+    assert ttest_rel(theirs, ours).pvalue < 0.05 < ttest_rel(theirs, others).pvalue
+    for name in ("dvp", "Deep Video Prior"):
+        _, wins = sections_of(tmp_path, wins=name)
+        assert list(column(wins)) == ["direct", "phase2", "recipe_paper"]
+        assert list(wins.values.e_warp) == ["3 of 3 *", "3 of 3 *", "3 of 3"]
+    with pytest.raises(SystemExit, match="1"):
+        main(["table", str(tmp_path), "--methods", "--wins=dpv"])
+    assert "dvp" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("action", ["table --methods", "paper"])
+def test_the_best_value_is_bold_among_the_rivals_of_the_direct_edit(tmp_path, capsys, action):
+    def row(e_warp, lpips, lips):
+        return {"e_warp": e_warp * 1e-4, "distance": lpips, "lips": lips}
+
+    write(tmp_path, "", direct=row(9, 0, 1), phase2=row(4, 0.1, 0.9), dvp=row(5, 0.1, 1.3), frozen=row(1, 0.2, 0.0))
+    main([*action.split(), str(tmp_path)])
+    text = capsys.readouterr().out
+    ours = "ours" if action == "paper" else TITLES["phase2"]
+    assert bold_rows(text, "e_warp ↓") == [TITLES["frozen"]]
+    assert bold_rows(text, "lips →1") == [ours]
+    assert sorted(bold_rows(text, "lpips ↓")) == ["Deep Video Prior", ours]
+    main([*action.split(), str(tmp_path), "--format=tex"])
+    text = capsys.readouterr().out
+    assert r"e\_warp $\downarrow$" in text
+    assert r"\textbf{0.90" in text
+
+
+def test_the_papers_table_has_a_best_value_with_the_motion_step_and_one_without(tmp_path, capsys):
+    write(tmp_path, "", direct=9, phase1=2, phase2=1, moved=4, warp_alone=3, smoothed_codes=5, source_alone=0.1)
+    main(["paper", str(tmp_path)])
+    assert sorted(bold_rows(capsys.readouterr().out, "e_warp ↓")) == ["ours", TITLES["phase2"]]
+
+
+def test_a_baseline_does_not_take_the_name_of_another_method():
+    assert len(set(titles_of(["moved", "ours", "a_b", "a b"]).values())) == 4
 
 
 def test_the_direct_edit_alone_is_refused(tmp_path, capsys):

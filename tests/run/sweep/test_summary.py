@@ -2,13 +2,14 @@
 
 import io
 import json
+import re
 import shutil
 
 import numpy as np
 import pandas as pd
 import pytest
 from scipy.stats import ttest_rel
-from sweeps import sweep_of, write_job
+from sweeps import plain, sweep_of, write_job
 from tiny import ROOT
 
 from tempcons.base.cache import write_json
@@ -19,7 +20,7 @@ from tempcons.run.sweep.plot import CURVES, ESTIMATES, plot_differences, plot_se
 from tempcons.run.sweep.results import read_jobs, read_metrics
 from tempcons.run.sweep.sections import summary_text, terminal_text
 from tempcons.run.sweep.study import read_study
-from tempcons.run.sweep.summary import UNEQUAL_SEEDS, summarise
+from tempcons.run.sweep.summary import UNEQUAL_SEEDS, summarise, with_columns
 from tempcons.run.sweep.tables import jobs_table, summarise_paper
 from tempcons.run.sweep.variants import ONE_SEED, Variant, VariantPair
 
@@ -177,7 +178,7 @@ def test_settings_stay_text(tmp_path):
 @pytest.mark.parametrize("release", STORED_ERRORS)
 def test_a_stored_sweep_gives_its_table(release, tmp_path, capsys):
     main(["table", str(shutil.copytree(STORED / release / "sweep", tmp_path / "sweep"))])
-    lines = [line for line in capsys.readouterr().out.splitlines() if line.startswith("| ")]
+    lines = [line for line in plain(capsys.readouterr().out).splitlines() if line.startswith("| ")]
     headings, *rows = ([cell.strip() for cell in line.split("|")] for line in lines)
     assert [row[headings.index("e_warp")] for row in rows] == [f"{text}e-4" for text in STORED_ERRORS[release].split()]
     assert ("E_lai" in headings) == (release in ("20c94c1", "2b2c8b7")), "only these releases measured it"
@@ -224,7 +225,7 @@ def test_a_value_with_more_seeds_does_not_become_the_baseline(tmp_path):
 def test_latex_reads_no_label_as_a_command(tmp_path):
     table = sweep_of(tmp_path, {"edit.stack=[smile,older]": [4], "edit.stack=*<a|b>--c~": [5]})
     lines = summary_text(summarise(table, columns=["e_warp"]), "tex", "").splitlines()
-    assert r"{[}smile,older] & 4.00e-4 \\" in lines
+    assert r"{[}smile,older] & \textbf{4.00e-4} \\" in lines
     assert r"{*}\textless{}a\textbar{}b\textgreater{}{-}-c\textasciitilde{} & 5.00e-4 \\" in lines
 
 
@@ -252,3 +253,15 @@ def test_the_papers_table_has_the_warnings_of_the_other(tmp_path):
     assert summarise_paper(study)[1].warnings == results.warnings
     for finding in ("poor in 1 of 3", "clip.start", ONE_SEED):
         assert finding in results.note
+
+
+def test_the_best_row_is_bold_within_each_edit_and_on_the_same_frames(tmp_path):
+    errors = {
+        "edit=smile alpha=1": [5],
+        "edit=smile alpha=2": [4],
+        "edit=beard alpha=1": [1],
+        "edit=beard alpha=2": [2],
+    }
+    [results] = summarise(sweep_of(tmp_path, errors | {"edit=beard alpha=2 clip.start=3": [0.5]}))
+    assert re.findall(r"\*\*(\S+)e-4", summary_text(with_columns([results], ["e_warp"]), "md", "")) == ["4.00", "1.00"]
+    assert not results.best["sharpness"], "all rows have the same"
