@@ -12,13 +12,13 @@ import pandas as pd
 from tempcons.base.settings.cli import report_errors
 from tempcons.commands import new_parser
 from tempcons.run.sweep.clips import describe_earlier_clips
-from tempcons.run.sweep.folders import is_sweep, write_in_sweep
+from tempcons.run.sweep.folders import is_sweep
 from tempcons.run.sweep.methods import summarise_methods
 from tempcons.run.sweep.results import command_line, count_states, describe_skipped, metrics_of, read_jobs
-from tempcons.run.sweep.sections import MARKUPS, Section, summary_text
+from tempcons.run.sweep.sections import Section
 from tempcons.run.sweep.study import Study, read_study
 from tempcons.run.sweep.summary import summarise
-from tempcons.run.sweep.tables import FORMATS, jobs_table, methods_table, summarise_paper, to_csv
+from tempcons.run.sweep.tables import FORMATS, jobs_table, methods_table, summarise_paper, texts_of, write_tables
 
 DESCRIPTION = """Read a sweep, or create its dashboard. DIR may also be a folder of single runs, or several runs.
 
@@ -91,15 +91,15 @@ def read_folders(folders: list[str], options: argparse.Namespace) -> None:
         print(f"plot: {write_plot(jobs_table(study.jobs, metrics_of(study)), path)}")
     else:
         table, sections = summary_of(study, options)
-        command = command_of(options)
-        texts = {kind: summary_text(sections, kind, command) for kind in MARKUPS} | {"csv": to_csv(table)}
+        texts = texts_of(table, sections, command_of(options))
         if options.out is None:
             print(texts[options.format], end="")
             if options.format == "csv":  # which has no place for the warnings
                 for warning in dict.fromkeys(warning for section in sections for warning in section.warnings):
                     print(warning, file=sys.stderr)
         else:
-            write_tables(texts, options.out, name)
+            for path in write_tables(texts, options.out, name):
+                print(path)
     has_notes = options.command in ("table", "paper", "report")
     left_out = [] if has_notes else describe_earlier_clips(study.left_out)
     print(*left_out, *describe_skipped(study.jobs), count_states(study.jobs), sep="\n", file=sys.stderr)
@@ -128,10 +128,3 @@ def command_of(options: argparse.Namespace) -> str:
         number = ["--table", options.table] if options.table else []
         return shlex.join(["tempcons", "sweep", "paper", *folders, *number])
     return command
-
-
-def write_tables(texts: dict[str, str], folder: Path, name: str) -> None:
-    """Write a file for each format, and print its path."""
-    for kind, text in texts.items():
-        needs_mark = kind == "csv" and not text.isascii()  # Excel recognises UTF-8 only by a byte-order mark
-        print(write_in_sweep(folder, f"{name}.{kind}", text.encode("utf-8-sig" if needs_mark else "utf-8")))

@@ -155,13 +155,21 @@ def warnings_on_clips(table: pd.DataFrame, jobs: pd.DataFrame, variants: list[Va
     if lacking := _lacking_a_clip(variants, table, clip):
         warnings.append(f"These rows lack a clip that others have: {'; '.join(lacking)}.")
     warnings += describe_differences(covered, clip, of_one_clip)
-    for metric in shown:
-        count = max(variant.metrics[metric].count() for variant in variants)
-        if count < len(clips):
-            warnings.append(f"{heading_of(metric)} could be measured on only {count} of the {len(clips)} clips.")
+    warnings += describe_gaps(variants, shown)
     if "seed" in table and len(covered) < len(variants) * len(clips) * covered.seed.nunique():
         warnings.append("Some of the clips' means lack a seed, so compare the rows by their differences.")
     return warnings
+
+
+def describe_gaps(variants: list[Variant], metrics: Sequence[str]) -> list[str]:
+    """Return a sentence for each of these metrics whose means lack some of the variants' clips."""
+    total = len(variants[0].metrics)
+    counts = {metric: max(variant.metrics[metric].count() for variant in variants) for metric in metrics}
+    return [
+        f"{heading_of(metric)} could be measured on only {count} of the {total} clips."
+        for metric, count in counts.items()
+        if count < total
+    ]
 
 
 def _lacking_a_clip(variants: list[Variant], table: pd.DataFrame, clip: str) -> list[str]:

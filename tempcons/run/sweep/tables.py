@@ -5,6 +5,7 @@ Semantic Video Editing", ECCV 2022, Tables 1 to 3. The printed average of dvp in
 rows, which is 0.1998.
 """
 
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 import pandas as pd
@@ -15,8 +16,9 @@ from tempcons.errors import InputError
 from tempcons.run.metrics.table import decimals_for
 from tempcons.run.sweep.clips import clip_columns, common_clips, describe_differences, describe_left_out
 from tempcons.run.sweep.columns import heading_of, measured_columns, with_best
+from tempcons.run.sweep.folders import write_in_sweep
 from tempcons.run.sweep.results import METRIC_COLUMNS, MOTION_STEP, PERCENTAGES, metrics_of
-from tempcons.run.sweep.sections import MARKUPS, Section
+from tempcons.run.sweep.sections import MARKUPS, Section, summary_text
 from tempcons.run.sweep.study import Study
 from tempcons.run.sweep.summary import warnings_on_table
 from tempcons.run.sweep.titles import titles_of
@@ -120,6 +122,18 @@ def to_csv(table: pd.DataFrame) -> str:
     if CLIP in table:  # a spreadsheet would take a name such as "=1.mp4" or "-xyz.mp4" for a formula
         table = table.assign(**{CLIP: table[CLIP].str.replace(r"^([-+=@])", r"./\1", regex=True)})
     return table.to_csv(index=False, lineterminator="\n")
+
+
+def texts_of(table: pd.DataFrame, sections: Sequence[Section], command: str) -> dict[str, str]:
+    """Return a table in each of the ``FORMATS``: its rows as CSV, and its summary in the others."""
+    return {kind: summary_text(sections, kind, command) for kind in MARKUPS} | {"csv": to_csv(table)}
+
+
+def write_tables(texts: Mapping[str, str], folder: Path, name: str) -> Iterator[Path]:
+    """Write a file for each format, and yield its path."""
+    for kind, text in texts.items():
+        needs_mark = kind == "csv" and not text.isascii()  # Excel recognises UTF-8 only by a byte-order mark
+        yield write_in_sweep(folder, f"{name}.{kind}", text.encode("utf-8-sig" if needs_mark else "utf-8"))
 
 
 def summarise_paper(study: Study, number: str | None = None) -> tuple[pd.DataFrame, Section]:

@@ -92,7 +92,7 @@ def group_jobs(table: pd.DataFrame, each_clip: bool = False) -> list[Variant]:
         settings = [name for name in names if name not in of_clips]
         clips = common_clips(table, settings, clip)
         if len(clips) > 1:
-            return _without_gaps(_variants(table[table[clip].isin(clips)], settings, clip, "clip"))
+            return without_gaps(_variants(table[table[clip].isin(clips)], settings, clip, "clip"))
     return _variants(table, names, "seed", "seed")
 
 
@@ -111,7 +111,7 @@ def _variants(table: pd.DataFrame, names: list[str], unit_column: str, unit: str
     return variants
 
 
-def _without_gaps(variants: list[Variant]) -> list[Variant]:
+def without_gaps(variants: list[Variant]) -> list[Variant]:
     """Leave a clip out of a metric in all variants if one of them has measured that metric only on other clips."""
     gaps = (variant.metrics.isna() & variant.metrics.notna().any() for variant in variants)
     is_left_out = reduce(or_, gaps)

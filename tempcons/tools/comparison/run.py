@@ -24,6 +24,7 @@ from tempcons.run.report.charts import build_chart
 from tempcons.run.report.full_frames import MAX_COMPARED_FRAMES, PER_FRAME, compare_full_frames
 from tempcons.run.report.page import Video, templates
 from tempcons.run.report.report import FULL_COLUMNS, provenance
+from tempcons.tools.comparison.inputs import SOURCE
 from tempcons.tools.comparison.matching import describe_match, match_frames
 from tempcons.tools.placement import describe_margins, find_margins, uncrop, uncropped_size
 from tempcons.tools.registration import resampled_frames
@@ -32,7 +33,6 @@ from tempcons.video.clip_frames import Clip
 
 log = logging.getLogger(__name__)
 
-SOURCE = "source"
 CHARTS = {
     "Flicker to the next frame, minus the source's": "flicker",
     "Change of the face (0 to 255)": "change",

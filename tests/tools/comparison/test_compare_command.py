@@ -1,6 +1,7 @@
 """``tempcons compare`` on a small clip, with random networks."""
 
 import json
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -14,9 +15,9 @@ from tiny_assets import random_weights
 from tiny_family import face_frames
 from torch.nn.functional import normalize
 
-from tempcons.commands.compare import names_of
 from tempcons.networks.weights import registry
 from tempcons.run.metrics import identity
+from tempcons.tools.comparison.inputs import find_samples, names_of
 
 pytestmark = pytest.mark.slow
 
@@ -95,6 +96,75 @@ def test_frame_offset_and_size_do_not_change_scores(compare, tmp_path):
     assert sizes in (folder / "report.html").read_text(encoding="utf-8")
 
 
+def test_settings_may_follow_the_names(compare, tmp_path):
+    assert compare("talk", "steady", "--names", "alpha=0.1", "clip.num_frames=4").code == 0
+    folder, metrics = results(tmp_path)
+    assert list(metrics["videos"]) == ["source", "alpha=0.1"]
+    assert pd.read_csv(folder / "per_frame.csv").frame_id.nunique() == 4
+
+
+def data_set(videos: Path, folder: Path, **clips: str) -> list[str]:
+    """Copy the source and two edits for each clip, given the names of their videos. Return the three folders."""
+    folders = [folder / name for name in ("sources", "ours", "theirs")]
+    for clip, names in clips.items():
+        for parent, name in zip(folders, names.split(), strict=True):
+            shutil.copytree(videos / name, parent / clip)
+    return list(map(str, folders))
+
+
+@pytest.mark.journey
+def test_a_data_set_gives_the_means_and_the_wins_without_a_clip_that_failed(compare, videos, tmp_path):
+    clips = {"a": "talk steady flickering", "b.2": "talk early flickering", "c": "talk steady square"}
+    outcome = compare(*data_set(videos, tmp_path / "data", **clips), "--names", "ours", "50%_<b>", "--wins=50%_<b>")
+    assert outcome.code == 1
+    [folder] = tmp_path.glob("*/*_compare_*")
+    scores = [json.loads((folder / "clips" / clip / "metrics.json").read_bytes())["videos"] for clip in ("a", "b.2")]
+    rows = pd.read_csv(folder / "table.csv")
+    assert list(rows.e_warp) == pytest.approx([row["e_warp"] for clip in scores for row in clip.values()])
+
+    lines = [line for line in (folder / "table.md").read_text(encoding="utf-8").splitlines() if line.startswith("| ")]
+    cells = [[cell.strip() for cell in line.split("|")[1:-1]] for line in lines]
+    means = pd.DataFrame(cells[1:4], columns=cells[0]).set_index("method")
+    wins = pd.DataFrame(cells[5:], columns=cells[4]).set_index("method")
+    flicker = [clip["ours"]["flicker_1"] for clip in scores]
+    assert means["flicker_1 ↓"]["ours"] == f"**{np.mean(flicker):.3f} ± {np.std(flicker, ddof=1):.3f}**"
+    change = np.mean([clip["ours"]["e_warp"] / clip["source"]["e_warp"] - 1 for clip in scores])
+    assert means["e_warp ↓"]["ours"].strip("*").startswith(f"{100 * change:+.1f} ±")
+    assert wins.flicker_1["ours"].startswith("0 of 2")
+    latex = (folder / "table.tex").read_text(encoding="utf-8")
+    assert r"50\%\_\textless{}b\textgreater{} & 2 &" in latex
+    assert "failed: c." in latex
+
+
+@pytest.mark.parametrize(
+    ("change", "named"),
+    [
+        (lambda data: [shutil.rmtree(data / name) for name in ("ours/a", "theirs/b")], ["ours/a", "theirs/b"]),
+        (lambda data: (data / "ours/a.mp4").write_bytes(b"video"), ["ours/a"]),
+        (lambda data: shutil.rmtree(data / "theirs"), ["theirs"]),
+    ],
+)
+def test_a_data_set_with_missing_or_ambiguous_edits_stops_at_once(compare, videos, tmp_path, change, named):
+    folders = data_set(videos, tmp_path / "data", a="talk steady steady", b="talk steady steady")
+    change(tmp_path / "data")
+    outcome = compare(*folders)
+    [error] = outcome.errors
+    assert all(str(tmp_path / "data" / name) in error for name in named)
+    assert list(tmp_path.iterdir()) == [tmp_path / "data"]
+
+
+def test_edits_are_matched_by_name_whatever_their_suffix(tmp_path):
+    names = "sources/anna/[1].mp4", "sources/ben/take.2.mp4", "ours/anna/[1].mov", "ours/anna/[1].json"
+    for name in (*names, "ours/ben/take.2/config/overrides.yaml", "ours/ben/take.2/full.mp4", "ours/anna/[1].old.mp4"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_bytes(b"video")
+    samples = find_samples(str(tmp_path / "sources"), {"ours": str(tmp_path / "ours")})
+    assert {sample.name: Path(sample.edits["ours"]).name for sample in samples} == {
+        "anna/[1]": "[1].mov",
+        "ben/take.2": "full.mp4",
+    }
+
+
 def test_identity_is_scored_if_its_network_is_downloaded(compare, tmp_path, monkeypatch, request):
     weights = registry.entry("facenet-vggface2").path
     request.addfinalizer(weights.unlink)
@@ -116,6 +186,9 @@ def test_identity_is_scored_if_its_network_is_downloaded(compare, tmp_path, monk
         (["talk", "steady", "clip.start=50"], "0 of the chosen frames of talk are in all videos: steady shows 0 to 9"),
         (["talk", "steady", "edit=smile"], "nor a setting of this command"),
         (["talk", "steady", "align.face=all"], "one face is scored at a time"),
+        (["talk", "steady", "--names", "a", "b"], "give each a unique name"),
+        (["talk", "steady", "--wins", "steady"], "the source is one clip"),
+        (["talk", "steady", "--wins", "stedy"], "did you mean steady"),
         (["talk", "steady", "steady"], "give each a unique name"),
         (["--names", "source", "--", "talk", "steady"], "other than 'source'"),
     ],
