@@ -1,1 +1,1 @@
-"""``tempcons compare``: measures the edits that any tools made of one video."""
+"""``tempcons compare`` and ``tempcons figure``: measure and show the edits that any tools made of the same videos."""

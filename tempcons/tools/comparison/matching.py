@@ -17,11 +17,11 @@ MAX_LISTED_JUMPS = 3  # a note lists at most this many places where frames are d
 STEP_TOLERANCE = 0.01  # how far the ratio of frame rates may be from an integer, as with 30 and 29.97 fps
 
 
-def match_frames(edited: Clip, source: Clip) -> dict[int, int]:
+def match_frames(edited: Clip, source: Clip, stage: str = "compare") -> dict[int, int]:
     """Map each source frame id that the edited video shows to the edited video's frame id.
 
     Raises:
-        InputError: the videos differ in aspect ratio or in content.
+        InputError: for this ``stage``, if the videos differ in aspect ratio or in content.
     """
     area = common_area(edited.frames, source.frames)
     patterns = signatures(edited.frames.stream(), area), signatures(source.frames.stream(), area)
@@ -29,7 +29,7 @@ def match_frames(edited: Clip, source: Clip) -> dict[int, int]:
         coarse = match(edited, source, *patterns)
     except InputError as error:
         remedy = "give the source first, then edits of its full frames, neither cropped nor side by side"
-        raise InputError("compare", error.what, remedy) from error
+        raise InputError(stage, error.what, remedy) from error
     is_resampled = abs(coarse.step - round(coarse.step)) > STEP_TOLERANCE
     jump_cost = 0.0 if is_resampled else JUMP_COST
     positions = refine_positions(*patterns, np.rint(coarse.positions).astype(np.int64), jump_cost)
