@@ -12,6 +12,7 @@ header: |
   ${program:} paint talk.mp4 painted.png        apply a painted frame to the whole video
   ${program:} steady original.mp4 edited.mp4    remove the flicker from another tool's edit
   ${program:} compare source.mp4 a.mp4 b.mp4    score several edits of one video, measured on the face
+  ${program:} figure source.mp4 a.mp4 b.mp4     write a grid of videos by frames, with x-t slices
   ${program:} metrics result.mp4                measure E_warp, LPIPS and sharpness of any video
   ${program:} app                               edit in your browser
   ${program:} sweep table FOLDER                show a sweep's status, tables or report
