@@ -15,7 +15,7 @@ from tempcons.run.sweep.sections import Aim, Section
 
 # The metrics that tables show, in their order. A CSV file has all METRIC_COLUMNS.
 SHOWN = ["e_warp", *GAINS, "change", "e_warp_lai2018", "change_lai2018", "lpips", "sharpness", "coarse_detail"]
-SHOWN += ["motion", "drift", "code_distance", "followed", "lips", "blinks", "e_long", "e_warp_2"]
+SHOWN += ["motion", "drift", "code_distance", "followed", "lip_motion", "blinks", "e_long", "e_warp_2"]
 HEADINGS = {"e_warp_lai2018": "E_lai", "change_lai2018": "E_lai change", "coarse_detail": "coarse detail"}
 HEADINGS |= {"change_before_motion": "before motion", "change_with_motion": "with motion"}
 HEADINGS |= {"reconstruction_psnr": "reconstruction PSNR", "reconstruction_lpips": "reconstruction LPIPS"}
@@ -23,8 +23,8 @@ HEADINGS |= {"reconstruction_psnr": "reconstruction PSNR", "reconstruction_lpips
 AIMS = dict.fromkeys(("e_warp", "e_warp_2", "e_warp_lai2018", "e_long", *PERCENTAGES), Aim.LOW)
 AIMS |= dict.fromkeys(("lpips", "drift", "reconstruction_lpips", "flicker_1", "flicker_8"), Aim.LOW)
 AIMS |= dict.fromkeys(("reconstruction_psnr", "weakest", "lip_sync"), Aim.HIGH)
-AIMS |= dict.fromkeys(("sharpness", "coarse_detail", "followed", "lips", "blinks"), Aim.ONE)
-AIMS |= dict.fromkeys(("lip_motion", "tl_id", "tg_id"), Aim.ONE)
+AIMS |= dict.fromkeys(("sharpness", "coarse_detail", "followed", "lip_motion", "blinks"), Aim.ONE)
+AIMS |= dict.fromkeys(("tl_id", "tg_id"), Aim.ONE)
 PERCENT, ERROR_UNIT = "%", "e-4"
 SCALES = {PERCENT: 100.0, ERROR_UNIT: 1e4, "": 1.0}
 

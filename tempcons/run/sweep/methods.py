@@ -19,7 +19,7 @@ from tempcons.run.sweep.summary import warnings_on_clips, warnings_on_jobs, with
 from tempcons.run.sweep.titles import titles_of
 from tempcons.run.sweep.variants import group_jobs, swept_columns
 
-METRICS = (*ERRORS, "lpips", "sharpness", "coarse_detail", "followed", "lips", "blinks")
+METRICS = (*ERRORS, "lpips", "sharpness", "coarse_detail", "followed", "lip_motion", "blinks")
 
 
 @dataclass(frozen=True, eq=False)

@@ -73,7 +73,7 @@ def _has_lost_pairs(document: Document) -> bool:
 
 def _read_rows(path: Path) -> dict[str, list[Row]]:
     """Return the rows of each of a job's methods, with the known values that depend on its own flow."""
-    rows = defaultdict(list)
+    rows: dict[str, list[Row]] = defaultdict(list)
     try:
         with path.open(encoding="utf-8", newline="") as file:
             reader = csv.DictReader(file)

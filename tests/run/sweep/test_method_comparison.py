@@ -134,14 +134,14 @@ def test_the_user_chooses_whose_wins_are_counted_and_a_star_is_a_paired_test(tmp
 @pytest.mark.parametrize("action", ["table --methods", "paper"])
 def test_the_best_value_is_bold_among_the_rivals_of_the_direct_edit(tmp_path, capsys, action):
     def row(e_warp, lpips, lips):
-        return {"e_warp": e_warp * 1e-4, "distance": lpips, "lips": lips}
+        return {"e_warp": e_warp * 1e-4, "distance": lpips, "lip_motion": lips}
 
     write(tmp_path, "", direct=row(9, 0, 1), phase2=row(4, 0.1, 0.9), dvp=row(5, 0.1, 1.3), frozen=row(1, 0.2, 0.0))
     main([*action.split(), str(tmp_path)])
     text = capsys.readouterr().out
     ours = "ours" if action == "paper" else TITLES["phase2"]
     assert bold_rows(text, "e_warp ↓") == [TITLES["frozen"]]
-    assert bold_rows(text, "lips →1") == [ours]
+    assert bold_rows(text, "lip_motion →1") == [ours]
     assert sorted(bold_rows(text, "lpips ↓")) == ["Deep Video Prior", ours]
     main([*action.split(), str(tmp_path), "--format=tex"])
     text = capsys.readouterr().out
