@@ -225,7 +225,7 @@ def test_a_value_with_more_seeds_does_not_become_the_baseline(tmp_path):
 def test_latex_reads_no_label_as_a_command(tmp_path):
     table = sweep_of(tmp_path, {"edit.stack=[smile,older]": [4], "edit.stack=*<a|b>--c~": [5]})
     lines = summary_text(summarise(table, columns=["e_warp"]), "tex", "").splitlines()
-    assert r"{[}smile,older] & \textbf{4.00e-4} \\" in lines
+    assert r"{[}smile,older] & 4.00e-4 \\" in lines
     assert r"{*}\textless{}a\textbar{}b\textgreater{}{-}-c\textasciitilde{} & 5.00e-4 \\" in lines
 
 
