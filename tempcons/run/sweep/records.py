@@ -5,6 +5,7 @@ import os
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -22,6 +23,8 @@ from tempcons.run.sweep.job import METRICS
 from tempcons.video.clip import DEMO
 
 Texts = dict[str, str]
+# What a run has computed with: the name of its column, and the setting in a record.
+HARDWARE = {"device": "trainer.accelerator", "precision": "used.precision"}
 ENTRIES = {"finished": str, "overrides": list, "settings": dict, "contents": dict, "code": dict, "sources": dict}
 
 
@@ -40,6 +43,7 @@ class Record:
     paths: Texts = field(default_factory=dict)  # the names of the files whose digests are among the values
     sources: dict[str, Texts] = field(default_factory=dict)  # the values that each file or the command line gave
     code: Texts = field(default_factory=dict)  # the digest of each part of the code; empty without a record
+    settings: Mapping[str, Any] = field(default_factory=dict)  # those of its record, as numbers, lists and so on
     result: bytes = b""  # its metrics.json
 
     @classmethod
@@ -108,13 +112,15 @@ def _with_record(record: Record, stored: Mapping[str, Any]) -> Record:
     settings = _as_texts({name: TARGETS.get(str(value), value) for name, value in stored["settings"].items()})
     contents = stored["contents"]
     paths = {name: settings[name] for name in contents}
-    values = settings | contents
-    # The clip, the device and a file's content can change although no setting does.
-    sources = {"machine": {name: values[name] for name in (CLIP, "trainer") if name in values}}
+    values = settings | contents | {column: settings[name] for column, name in HARDWARE.items() if name in settings}
+    # The clip and a file's content can change although no setting does.
+    sources = {"machine": {CLIP: values[CLIP]} if CLIP in values else {}}
     sources |= record.sources
     sources |= {source: _as_texts(given) for source, given in stored["sources"].items()}
     sources |= {f"{name}={path}": {name: contents[name]} for name, path in paths.items()}
-    return replace(record, values=values, paths=paths, sources=sources, code=stored["code"])
+    return replace(
+        record, values=values, paths=paths, sources=sources, code=stored["code"], settings=stored["settings"]
+    )
 
 
 def _with_manifest(record: Record, run: Path, start: Path | None) -> Record:
@@ -168,4 +174,9 @@ def _as_texts(values: Mapping[str, Any]) -> Texts:
 
 
 def _as_typed(value: Any) -> str:
-    return value if isinstance(value, str) else json.dumps(value).removesuffix(".0")
+    return value if isinstance(value, str) else _as_json(value)
+
+
+@lru_cache(typed=True, maxsize=4096)  # the jobs of a sweep have most of their values in common
+def _as_json(value: float | None) -> str:
+    return json.dumps(value).removesuffix(".0")

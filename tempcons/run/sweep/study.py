@@ -1,7 +1,9 @@
 """The jobs of a table, with the settings in which they differ. Sweeps and single runs get both from their records."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import groupby
+from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
@@ -11,6 +13,7 @@ from tempcons.base.settings.argument import is_within
 from tempcons.base.settings.quoting import CLIP
 from tempcons.errors import InputError
 from tempcons.run.sweep.folders import Folders, root_of, sweeps_and_runs
+from tempcons.run.sweep.pairs import Document, read_documents
 from tempcons.run.sweep.records import Record, load_if_saved, read_record, with_known_values
 from tempcons.run.sweep.selection import select_jobs
 
@@ -28,6 +31,9 @@ class Study:
     jobs: pd.DataFrame  # see :func:`tempcons.read_jobs`
     clips: dict[str, str]  # the name of each job's clip, also if all have the same
     left_out: list[str]  # the clips that only earlier commands of a sweep have named
+    records: dict[str, Record]  # those of the finished jobs, by their names
+    documents: dict[str, Document]  # their metrics, on the pairs that all jobs of a clip have
+    warnings_on_pairs: list[str]
 
 
 def read_study(folders: Folders, latest: bool = False, experiment: str | None = None, all_clips: bool = False) -> Study:
@@ -51,9 +57,12 @@ def read_study(folders: Folders, latest: bool = False, experiment: str | None = 
 
     clips = _labels([*records, *others], CLIP)
     kept = clips[: len(records)]
-    left_out = [clip for clip in dict.fromkeys(clips) if clip and clip not in kept]
+    covered = set(kept)
+    left_out = [clip for clip in dict.fromkeys(clips) if clip and clip not in covered]
     clips_of_jobs = {job: clip for job, clip in zip(names, kept, strict=True) if clip}
-    return Study(root, jobs.rename_axis("job"), clips_of_jobs, left_out)
+    done = {name: record for name, record in zip(names, records, strict=True) if record.state == "done"}
+    documents, warnings = read_documents(root, done, clips_of_jobs)
+    return Study(root, jobs.rename_axis("job"), clips_of_jobs, left_out, done, documents, warnings)
 
 
 def _read_records(folders: Folders, latest: bool, experiment: str | None) -> tuple[list[Record], list[Record]]:
@@ -90,7 +99,7 @@ def _columns(records: Sequence[Record]) -> list[str]:
         values = {record.values.get(name) for record in counted if record.state == "done" or name in record.values}
         return len(values) > 1
 
-    columns = list(filter(differs, dict.fromkeys(candidates)))
+    columns = [*filter(differs, dict.fromkeys(candidates)), *_differing_hardware(done)]
     for equals in grouped(done, columns, lambda record: record.values):
         for name in _differing([record.values for record in equals]):
             recorded = {record.values[name] for record in equals if name in record.values}  # a release may lack it
@@ -99,8 +108,21 @@ def _columns(records: Sequence[Record]) -> list[str]:
     return list(dict.fromkeys(columns))
 
 
+def _differing_hardware(done: Sequence[Record]) -> Iterator[str]:
+    """Yield "device" if the runs' devices differ, and "precision" if one setting of it has meant different ones."""
+
+    def differs(name: str, records: Sequence[Record]) -> bool:
+        return len({record.values[name] for record in records if name in record.values}) > 1
+
+    if differs("device", done):
+        yield "device"
+    if any(differs("precision", runs) for runs in grouped(done, ["device", "trainer.precision"], attrgetter("values"))):
+        yield "precision"
+
+
 def _differing(mappings: Sequence[dict[str, str]]) -> list[str]:
     """Return the keys that don't have the same value in all mappings."""
+    mappings = [mapping for mapping, _ in groupby(mappings)]  # most are equal, which is quicker to see as a whole
     names = dict.fromkeys(name for mapping in mappings for name in mapping)
     return [name for name in names if len({mapping.get(name) for mapping in mappings}) > 1]
 
@@ -132,9 +154,11 @@ def _versions(records: Sequence[Record], columns: Sequence[str]) -> list[str | N
 def _labels(records: Sequence[Record], name: str) -> list[str | None]:
     """Return each run's value of a setting as it was last written. Different values never get the same text."""
     texts: dict[str | None, str] = {}
+    taken = set()
     for record in sorted(records, key=lambda record: record.time, reverse=True):
         text = record.text(name)
         value = record.values.get(name)
-        if text is not None and value is not None:
-            texts.setdefault(value, f"{text} ({value[:SHORT_DIGEST]})" if text in texts.values() else text)
+        if text is not None and value is not None and value not in texts:
+            texts[value] = f"{text} ({value[:SHORT_DIGEST]})" if text in taken else text
+            taken.add(text)
     return [texts.get(value, value) for value in (record.values.get(name) for record in records)]

@@ -1,21 +1,22 @@
 """Says what a sweep found: each variant's metrics, and with several clips or seeds, how the variants differ."""
 
-import textwrap
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 
 import pandas as pd
 
 from tempcons.errors import ConfigError, near_names
-from tempcons.run.metrics.table import aligned_blocks, decimals_for
 from tempcons.run.sweep.clips import clip_columns, describe_differences, describe_earlier_clips, describe_left_out
+from tempcons.run.sweep.columns import Notation, heading_of, measured_columns, with_best
 from tempcons.run.sweep.effects import describe_missing_effects
-from tempcons.run.sweep.results import PERCENTAGES
-from tempcons.run.sweep.study import VERSION, Study
-from tempcons.run.sweep.tables import Caveat, heading_of, measured_columns, to_markup
+from tempcons.run.sweep.records import HARDWARE
+from tempcons.run.sweep.sections import Section
+from tempcons.run.sweep.study import VERSION, Study, grouped
 from tempcons.run.sweep.variants import (
     COMPARED,
     FRAMES,
+    INPUTS,
     ONE_SEED,
     SIGNIFICANCE,
     Variant,
@@ -30,6 +31,7 @@ SPREAD = "Each value is the mean ± the standard deviation over the {unit}s."
 NO_MEANS = "Fewer than two clips have a result for every setting, so the clips aren't averaged."
 UNEQUAL_SEEDS = "The rows don't all have the same seeds, so compare them seed by seed, and not by their means."
 OTHER_FRAMES = "Rows that differ in {names} were measured on other frames, so they can't be compared."
+OTHER_HARDWARE = "Rows that differ in {names} ran on other hardware, so they can't be compared."
 OTHER_VERSIONS = f"Rows that differ in {VERSION} were made by other code, or equal settings gave another result."
 # What the columns of a table with a motion step mean, by their headings.
 OF_GAINS = {
@@ -41,27 +43,6 @@ DIFFERENCES = (
     "Each value is the mean ± the standard deviation of the difference, over the {unit}s that both rows have. "
     f"A star means that a paired t-test gives p < {SIGNIFICANCE}. The other differences may be noise."
 )
-
-
-@dataclass(frozen=True, eq=False)
-class Section:
-    """A table of texts, with a title above it and sentences below it. These may be empty."""
-
-    title: str
-    labels: pd.DataFrame  # the columns that name the rows. The index numbers the variants from 1.
-    values: pd.DataFrame
-    warnings: tuple[str, ...] = ()  # what limits the figures
-    explanations: tuple[str, ...] = ()  # what the columns mean
-
-    @property
-    def note(self) -> str:
-        """All sentences below the table."""
-        return " ".join([*self.warnings, *self.explanations])
-
-    @property
-    def cells(self) -> pd.DataFrame:
-        """All columns of the table."""
-        return self.labels.join(self.values)
 
 
 def summarise(
@@ -81,6 +62,10 @@ def summarise(
     unit = variants[0].unit
     labels = pd.DataFrame([variant.settings for variant in variants], index=range(1, len(variants) + 1))
     results = Section("", labels, format_results(variants, table).set_axis(labels.index))
+    positions = range(len(variants))
+    groups = grouped(positions, [*FRAMES, *HARDWARE, *INPUTS], lambda position: variants[position].settings)
+    means = pd.concat([variant.metrics for variant in variants], keys=positions).groupby(level=0).mean()
+    results = with_best(results, means[measured_columns(table)], groups)
     results, *comparisons = with_columns([results, *compared_sections(variants, labels, table)], columns)
     comparisons = [section for section in comparisons if not section.values.empty]
 
@@ -93,11 +78,10 @@ def summarise(
     if any(len(section.values.columns.drop(LOWER, errors="ignore")) for section in comparisons):
         comparisons[-1] = replace(comparisons[-1], explanations=(DIFFERENCES.format(unit=unit),))
 
-    warnings = warnings_on_rows(table, variants)
+    on_clips = []
     if clip_columns(table) and not each_clip:
-        warnings += warnings_on_clips(table, table if study is None else study.jobs, variants, shown)
-    warnings += describe_earlier_clips(study.left_out if study else [])
-    warnings += [] if has_spread(variants) else [ONE_SEED]
+        on_clips = warnings_on_clips(table, table if study is None else study.jobs, variants, shown)
+    warnings = warnings_on_table(table, variants, study, on_clips)
     first, *others = comparisons if results.values.empty else [results, *comparisons]
     return [replace(first, warnings=tuple(warnings), explanations=(*explanations, *first.explanations)), *others]
 
@@ -108,7 +92,8 @@ def format_results(variants: list[Variant], table: pd.DataFrame) -> pd.DataFrame
     if "seed" in table or variants[0].unit == "clip":
         values[f"{variants[0].unit}s"] = [str(len(variant.metrics)) for variant in variants]
     for metric in measured_columns(table):
-        values[heading_of(metric)] = [format_spread(variant.metrics[metric], table[metric]) for variant in variants]
+        notation = Notation.of(table[metric])
+        values[heading_of(metric)] = [notation.format(variant.metrics[metric]) for variant in variants]
     if not has_spread(variants):
         values["job"] = [" ".join(variant.jobs) for variant in variants]
     return pd.DataFrame(values)
@@ -117,9 +102,11 @@ def format_results(variants: list[Variant], table: pd.DataFrame) -> pd.DataFrame
 def compared_sections(variants: list[Variant], labels: pd.DataFrame, table: pd.DataFrame) -> list[Section]:
     """Return a section for each baseline, with the differences of the variants that are compared with it."""
     by_reference: dict[str, dict[int, dict[str, str]]] = {}
+    numbers = dict(zip(variants, labels.index, strict=True))
+    notations = {metric: Notation.of(table[metric]) for metric in measured_columns(table[list(COMPARED)])}
     for comparison in compare_variants(variants) if table.e_warp.notna().any() else []:
         rows = by_reference.setdefault(comparison.reference.label, {})
-        rows[variants.index(comparison.variant) + 1] = format_comparison(comparison, table)
+        rows[numbers[comparison.variant]] = format_comparison(comparison, notations)
     unit = variants[0].unit
     sections = []
     for reference, rows in by_reference.items():
@@ -128,23 +115,32 @@ def compared_sections(variants: list[Variant], labels: pd.DataFrame, table: pd.D
     return sections
 
 
-def warnings_on_rows(table: pd.DataFrame, variants: list[Variant]) -> list[str]:
-    """Return what a reader must know before comparing the rows."""
-    warnings = describe_missing_effects(table) + describe_poor_reconstructions(table)
-    if names := [name for name in FRAMES if len({variant.settings.get(name) for variant in variants}) > 1]:
-        warnings.append(OTHER_FRAMES.format(names=" or ".join(names)))
+def warnings_on_table(
+    table: pd.DataFrame, variants: list[Variant], study: Study | None, on_clips: Sequence[str]
+) -> list[str]:
+    """Return what a reader must know before comparing the rows of a table of settings.
+
+    Args:
+        on_clips: the warnings that say which clips the rows cover.
+    """
+    warnings = describe_missing_effects(table)
+    for names, text in (FRAMES, OTHER_FRAMES), (HARDWARE, OTHER_HARDWARE):
+        if differing := [name for name in names if len({variant.settings.get(name) for variant in variants}) > 1]:
+            warnings.append(text.format(names=" or ".join(differing)))
     if VERSION in table:
         warnings.append(OTHER_VERSIONS)
     if has_spread(variants) and len({frozenset(variant.metrics.index) for variant in variants}) > 1:
         warnings.append(UNEQUAL_SEEDS)
-    return warnings
+    warnings += [*on_clips, *warnings_on_jobs(table, study)]
+    return warnings if has_spread(variants) else [*warnings, ONE_SEED]
 
 
-def describe_poor_reconstructions(table: pd.DataFrame) -> list[str]:
-    """Return a sentence that counts the jobs whose reconstruction is poor, if there are any."""
+def warnings_on_jobs(table: pd.DataFrame, study: Study | None) -> list[str]:
+    """Return what limits any table of these jobs: poor reconstructions, and the pairs and clips that it leaves out."""
     poor = int(table.reconstruction_is_poor.sum())
     text = f"The reconstruction is poor in {poor} of {len(table)} jobs, which may show another person."
-    return [text] if poor else []
+    of_study = [*study.warnings_on_pairs, *describe_earlier_clips(study.left_out)] if study else []
+    return [text, *of_study] if poor else of_study
 
 
 def warnings_on_clips(table: pd.DataFrame, jobs: pd.DataFrame, variants: list[Variant], shown: list[str]) -> list[str]:
@@ -156,22 +152,32 @@ def warnings_on_clips(table: pd.DataFrame, jobs: pd.DataFrame, variants: list[Va
     clips = variants[0].metrics.index
     covered = table[table[clip].isin(clips)]
     warnings = describe_left_out(planned, clips)
-    if lacking := [variant.label for variant in variants if _count_clips(variant, table, clip) < table[clip].nunique()]:
+    if lacking := _lacking_a_clip(variants, table, clip):
         warnings.append(f"These rows lack a clip that others have: {'; '.join(lacking)}.")
     warnings += describe_differences(covered, clip, of_one_clip)
-    for metric in shown:
-        count = max(variant.metrics[metric].count() for variant in variants)
-        if count < len(clips):
-            warnings.append(f"{heading_of(metric)} could be measured on only {count} of the {len(clips)} clips.")
+    warnings += describe_gaps(variants, shown)
     if "seed" in table and len(covered) < len(variants) * len(clips) * covered.seed.nunique():
         warnings.append("Some of the clips' means lack a seed, so compare the rows by their differences.")
     return warnings
 
 
-def _count_clips(variant: Variant, table: pd.DataFrame, clip: str) -> int:
-    """Return on how many clips a variant has a result, including those that its means leave out."""
-    settings = table[list(variant.settings)].fillna("default")
-    return table[clip][settings.eq(pd.Series(variant.settings)).all(axis=1)].nunique()
+def describe_gaps(variants: list[Variant], metrics: Sequence[str]) -> list[str]:
+    """Return a sentence for each of these metrics whose means lack some of the variants' clips."""
+    total = len(variants[0].metrics)
+    counts = {metric: max(variant.metrics[metric].count() for variant in variants) for metric in metrics}
+    return [
+        f"{heading_of(metric)} could be measured on only {count} of the {total} clips."
+        for metric, count in counts.items()
+        if count < total
+    ]
+
+
+def _lacking_a_clip(variants: list[Variant], table: pd.DataFrame, clip: str) -> list[str]:
+    """Return the labels of the variants that have no result on a clip on which another has one."""
+    rows = table[[*variants[0].settings, clip]].fillna("default").drop_duplicates()
+    counts = Counter(row[:-1] for row in rows.itertuples(index=False, name=None))
+    total = rows[clip].nunique()
+    return [variant.label for variant in variants if counts[tuple(variant.settings.values())] < total]
 
 
 def with_columns(sections: list[Section], names: Sequence[str] | None) -> list[Section]:
@@ -186,56 +192,12 @@ def with_columns(sections: list[Section], names: Sequence[str] | None) -> list[S
     return [replace(section, values=section.values.filter(headings)) for section in sections]
 
 
-def format_comparison(comparison: VariantPair, table: pd.DataFrame) -> dict[str, str]:
+def format_comparison(comparison: VariantPair, notations: Mapping[str, Notation]) -> dict[str, str]:
     """Format the differences of the main metrics, and count the pairs in which the variant has the lower E_warp."""
     is_lower = comparison.differences("e_warp") < 0
     count = f"{is_lower.sum()} of {len(is_lower)}" if len(is_lower) else f"no common {comparison.variant.unit}"
     cells = {LOWER: count}
-    for metric in measured_columns(table[list(COMPARED)]):
+    for metric, notation in notations.items():
         star = " *" if comparison.is_significant(metric) else ""
-        cells[heading_of(metric)] = format_spread(comparison.differences(metric), table[metric], sign="+") + star
+        cells[heading_of(metric)] = notation.format(comparison.differences(metric), sign="+") + star
     return cells
-
-
-def format_spread(values: pd.Series, column: pd.Series, sign: str = "") -> str:
-    """Format the mean of ``values``, and the sample standard deviation if there are several.
-
-    Args:
-        column: the metric's values in all jobs. They decide the unit and the decimals.
-        sign: "+" also writes the sign of a positive mean.
-    """
-    if not values.count():
-        return "-"
-    if column.name in PERCENTAGES:
-        scale = 100.0
-        unit = "%"
-        decimals = int(values.count() > 1)
-        sign = "+"
-    else:
-        scale, unit = (1e4, "e-4") if str(column.name).startswith("e_") else (1.0, "")
-        decimals = max(decimals_for(scale * column.dropna()), 2 if unit else 3)
-        if column.name == "reconstruction_psnr":
-            decimals = 1
-    mean = f"{scale * values.mean():{sign}.{decimals}f}"
-    if values.count() == 1:
-        return mean + unit
-    spread = f"{mean} ± {scale * values.std():.{decimals}f}"
-    return f"({spread}){unit}" if unit == "e-4" else spread + unit
-
-
-def summary_text(sections: list[Section], kind: str, command: str) -> str:
-    """Format a summary as Markdown ("md") or LaTeX ("tex"), below its command."""
-    parts: list[str | pd.DataFrame] = []
-    for section in sections:
-        parts += [section.title, section.cells, Caveat(" ".join(section.warnings)), " ".join(section.explanations)]
-    return to_markup([part for part in parts if len(part)], kind, command)
-
-
-def terminal_text(sections: list[Section], width: int) -> str:
-    """Format the summary for a terminal. Columns that don't fit into ``width`` characters continue below."""
-    paragraphs = []
-    for section in sections:
-        lines = [list(section.cells), *section.cells.to_numpy().tolist()]
-        note = textwrap.fill(section.note, width, break_long_words=False, break_on_hyphens=False)  # it may name files
-        paragraphs += [section.title, *aligned_blocks(lines, len(section.labels.columns), width), note]
-    return "\n\n".join(filter(None, paragraphs))

@@ -5,36 +5,29 @@ Semantic Video Editing", ECCV 2022, Tables 1 to 3. The printed average of dvp in
 rows, which is 0.1998.
 """
 
-import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 import pandas as pd
 
 from tempcons.base.settings.quoting import CLIP
-from tempcons.consistency.stage_names import CONTROLS
+from tempcons.consistency.stage_names import CONTROLS, SOURCE, WARP
 from tempcons.errors import InputError
 from tempcons.run.metrics.table import decimals_for
-from tempcons.run.sweep.clips import clip_columns, common_clips, describe_left_out
-from tempcons.run.sweep.results import GAINS, METRIC_COLUMNS, MOTION_STEP, PERCENTAGES, RECONSTRUCTION
+from tempcons.run.sweep.clips import clip_columns, common_clips, describe_differences, describe_left_out
+from tempcons.run.sweep.columns import heading_of, measured_columns, with_best
+from tempcons.run.sweep.folders import write_in_sweep
+from tempcons.run.sweep.results import METRIC_COLUMNS, MOTION_STEP, PERCENTAGES, metrics_of
+from tempcons.run.sweep.sections import MARKUPS, Section, summary_text
+from tempcons.run.sweep.study import Study
+from tempcons.run.sweep.summary import warnings_on_table
+from tempcons.run.sweep.titles import titles_of
+from tempcons.run.sweep.variants import group_jobs
 
 PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
 DOMAINS = {"1": "out", "2": "in"}
-MARKUPS = ("md", "tex")
+RIVALS = "Methods with the motion step compete apart from the others. The direct edit and the source are never bold."
 FORMATS = (*MARKUPS, "csv")
-# The metrics that tables show, in their order. A CSV file has all METRIC_COLUMNS.
-SHOWN = ["e_warp", *GAINS, "change", "e_warp_lai2018", "change_lai2018", "lpips", "sharpness", "coarse_detail"]
-SHOWN += ["motion", "drift", "code_distance", "followed", "blinks", "e_long", "e_warp_2"]
-HEADINGS = {"e_warp_lai2018": "E_lai", "change_lai2018": "E_lai change", "coarse_detail": "coarse detail"}
-HEADINGS |= {"change_before_motion": "before motion", "change_with_motion": "with motion"}
-HEADINGS |= {"reconstruction_psnr": "reconstruction PSNR", "reconstruction_lpips": "reconstruction LPIPS"}
-LATEX_COMMANDS = {"\\": "backslash", "~": "asciitilde", "^": "asciicircum", "<": "less", ">": "greater", "|": "bar"}
-LATEX_ESCAPES = {ord(sign): rf"\text{name}{{}}" for sign, name in LATEX_COMMANDS.items()}
-LATEX_ESCAPES |= {ord(sign): f"\\{sign}" for sign in "&%$#_{}"}
-
-
-class Caveat(str):
-    """A sentence that limits the figures of a table. It is printed in LaTeX too."""
 
 
 def jobs_table(jobs: pd.DataFrame, metrics: pd.DataFrame) -> pd.DataFrame:
@@ -131,59 +124,48 @@ def to_csv(table: pd.DataFrame) -> str:
     return table.to_csv(index=False, lineterminator="\n")
 
 
-def to_text(table: pd.DataFrame, kind: str, command: str, notes: Sequence[str] = ()) -> str:
-    """Format a table as Markdown ("md") or LaTeX booktabs ("tex"), between its command and its warnings."""
+def texts_of(table: pd.DataFrame, sections: Sequence[Section], command: str) -> dict[str, str]:
+    """Return a table in each of the ``FORMATS``: its rows as CSV, and its summary in the others."""
+    return {kind: summary_text(sections, kind, command) for kind in MARKUPS} | {"csv": to_csv(table)}
+
+
+def write_tables(texts: Mapping[str, str], folder: Path, name: str) -> Iterator[Path]:
+    """Write a file for each format, and yield its path."""
+    for kind, text in texts.items():
+        needs_mark = kind == "csv" and not text.isascii()  # Excel recognises UTF-8 only by a byte-order mark
+        yield write_in_sweep(folder, f"{name}.{kind}", text.encode("utf-8-sig" if needs_mark else "utf-8"))
+
+
+def summarise_paper(study: Study, number: str | None = None) -> tuple[pd.DataFrame, Section]:
+    """Return a study's :func:`paper_table`, and its texts with the warnings of ``sweep table``."""
+    metrics, on_clips = on_common_clips(metrics_of(study), study.jobs)
+    table = paper_table(metrics, number)
+    selected = select_methods(metrics, number)
+    jobs = jobs_table(study.jobs, metrics[metrics.job.isin(selected.job)])
+    if of_clips := clip_columns(jobs):
+        on_clips += describe_differences(jobs, of_clips[0], of_clips[1:])
+    warnings = warnings_on_table(jobs, group_jobs(jobs), study, on_clips)
+
     hidden = [name for name in table if name in METRIC_COLUMNS or table[name].isna().all()]
     start = table.columns.get_loc(METRIC_COLUMNS[0])
     before = table.columns[:start].difference(hidden, sort=False)
     after = table.columns[start:].difference(hidden, sort=False)
-    cells = format_cells(table[[*before, *measured_columns(table), *after]])
-    return to_markup([cells.rename(columns=heading_of), *map(Caveat, notes)], kind, command)
+    values = format_cells(table[[*measured_columns(table), *after]]).rename(columns=heading_of)
+    labels = format_cells(table[before].assign(method=table.method.map(titles_of(table.method))))
+    section = Section("", labels, values, tuple(warnings), (RIVALS,))
+    return table, with_best(section, table[measured_columns(table)], _rival_rows(table, selected))
 
 
-def to_markup(parts: Sequence[str | pd.DataFrame], kind: str, command: str) -> str:
-    """Join sentences and tables of texts as Markdown or LaTeX, below their command."""
-    if kind == "tex":
-        return "".join(map(_to_latex, (command, *parts)))
-    paragraphs = [
-        _escape_markdown(part)
-        if isinstance(part, str)
-        else part.map(_escape_markdown).to_markdown(index=False, disable_numparse=True)
-        for part in parts
-    ]
-    fence = "`" * (1 + max(map(len, re.findall("`+", command)), default=0))
-    return "\n\n".join([fence + command + fence, *paragraphs]) + "\n"
+def _rival_rows(table: pd.DataFrame, selected: pd.DataFrame) -> list[list[int]]:
+    """Return the rows of a :func:`paper_table` that differ only in their method, and agree in the motion step.
 
-
-def _to_latex(part: str | pd.DataFrame) -> str:
-    """Format a table or a :class:`Caveat`. Other sentences become comments, from which to write a caption."""
-    if isinstance(part, Caveat):
-        return rf"\par{{\footnotesize {_escape_latex(part)}\par}}" + "\n"
-    if isinstance(part, str):
-        return f"% {' '.join(part.splitlines())}\n"
-    return part.map(_escape_latex).rename(columns=_escape_latex).to_latex(index=False)
-
-
-def _escape_latex(text: str) -> str:
-    """Escape the special characters, and those that TeX would join, or read as an argument of the last row's end."""
-    escaped = " ".join(text.splitlines()).translate(LATEX_ESCAPES)
-    return re.sub(r"^[\[*]|-(?=-)", r"{\g<0>}", escaped)
-
-
-def _escape_markdown(text: str) -> str:
-    """Escape the characters that would end a cell, or start code, a tag, emphasis or the target of a link."""
-    return re.sub(r"[\\|`]|[<*](?=\S)|(?<=\])\(", r"\\\g<0>", " ".join(text.splitlines()))
-
-
-def measured_columns(table: pd.DataFrame) -> list[str]:
-    """Return the metrics to show, without those that no row has. Several clips also show their reconstruction."""
-    shown = SHOWN + RECONSTRUCTION if CLIP in table else SHOWN
-    return [name for name in shown if name in table and table[name].notna().any()]
-
-
-def heading_of(name: str) -> str:
-    """Return the heading of a column."""
-    return HEADINGS.get(name, name)
+    The direct edit and the source are what the others are measured against, so they are in no group.
+    """
+    names = [name for name in ("settings", "method") if name in table]
+    rows = table.join(selected.groupby(names)[MOTION_STEP].max(), on=names)
+    rows = rows[~rows.method.isin(["direct", WARP, SOURCE])]
+    keys = [name for name in ("edit", "domain", "settings", MOTION_STEP) if name in rows]
+    return [list(group.index) for _, group in rows.groupby(keys)]
 
 
 def format_cells(table: pd.DataFrame) -> pd.DataFrame:

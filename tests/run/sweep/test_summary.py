@@ -2,13 +2,14 @@
 
 import io
 import json
+import re
 import shutil
 
 import numpy as np
 import pandas as pd
 import pytest
 from scipy.stats import ttest_rel
-from sweeps import sweep_of, write_job
+from sweeps import plain, sweep_of, write_job
 from tiny import ROOT
 
 from tempcons.base.cache import write_json
@@ -17,8 +18,10 @@ from tempcons.run.sweep import page
 from tempcons.run.sweep.effects import ALPHA_UNUSED, describe_missing_effects
 from tempcons.run.sweep.plot import CURVES, ESTIMATES, plot_differences, plot_settings, plot_training
 from tempcons.run.sweep.results import read_jobs, read_metrics
-from tempcons.run.sweep.summary import UNEQUAL_SEEDS, summarise, summary_text, terminal_text
-from tempcons.run.sweep.tables import jobs_table
+from tempcons.run.sweep.sections import summary_text, terminal_text
+from tempcons.run.sweep.study import read_study
+from tempcons.run.sweep.summary import UNEQUAL_SEEDS, summarise, with_columns
+from tempcons.run.sweep.tables import jobs_table, summarise_paper
 from tempcons.run.sweep.variants import ONE_SEED, Variant, VariantPair
 
 pytestmark = pytest.mark.slow
@@ -175,7 +178,7 @@ def test_settings_stay_text(tmp_path):
 @pytest.mark.parametrize("release", STORED_ERRORS)
 def test_a_stored_sweep_gives_its_table(release, tmp_path, capsys):
     main(["table", str(shutil.copytree(STORED / release / "sweep", tmp_path / "sweep"))])
-    lines = [line for line in capsys.readouterr().out.splitlines() if line.startswith("| ")]
+    lines = [line for line in plain(capsys.readouterr().out).splitlines() if line.startswith("| ")]
     headings, *rows = ([cell.strip() for cell in line.split("|")] for line in lines)
     assert [row[headings.index("e_warp")] for row in rows] == [f"{text}e-4" for text in STORED_ERRORS[release].split()]
     assert ("E_lai" in headings) == (release in ("20c94c1", "2b2c8b7")), "only these releases measured it"
@@ -239,3 +242,26 @@ def test_notes_explain_only_the_shown_columns_and_latex_prints_the_warnings(tmp_
     assert "±" not in text("seeds")
     for column in ("e_warp", "lower e_warp"):
         assert rf"\par{{\footnotesize {UNEQUAL_SEEDS}\par}}" in text(column).splitlines()
+
+
+def test_the_papers_table_has_the_warnings_of_the_other(tmp_path):
+    sweep_of(tmp_path, {"r_factor=1 clip.start=0": [4], "r_factor=2 clip.start=0": [4], "r_factor=1 clip.start=5": [5]})
+    path = tmp_path / "job00" / "metrics.json"
+    write_json(path, json.loads(path.read_bytes()) | {"reconstruction": {"is_poor": True}})
+    study = read_study(tmp_path)
+    [results] = summarise(jobs_table(study.jobs, read_metrics(tmp_path)), study)
+    assert summarise_paper(study)[1].warnings == results.warnings
+    for finding in ("poor in 1 of 3", "clip.start", ONE_SEED):
+        assert finding in results.note
+
+
+def test_the_best_row_is_bold_within_each_edit_and_on_the_same_frames(tmp_path):
+    errors = {
+        "edit=smile alpha=1": [5],
+        "edit=smile alpha=2": [4],
+        "edit=beard alpha=1": [1],
+        "edit=beard alpha=2": [2],
+    }
+    [results] = summarise(sweep_of(tmp_path, errors | {"edit=beard alpha=2 clip.start=3": [0.5]}))
+    assert re.findall(r"\*\*(\S+)e-4", summary_text(with_columns([results], ["e_warp"]), "md", "")) == ["4.00", "1.00"]
+    assert not results.best["sharpness"], "all rows have the same"
