@@ -71,11 +71,10 @@ class FaceScorer:
         }
         by_gap = in_threads(partial(self._warp_errors, blurred), FRAME_GAPS.values())
         errors = dict(zip(FRAME_GAPS, by_gap, strict=True))
-        network = mesh.predict
         scores = {}
         meshes = {
             name: np.stack(
-                [network(crop, mesh.face_window(seed))[0] for crop, seed in zip(crops, self.meshes, strict=True)]
+                [mesh.predict(crop, mesh.face_window(seed))[0] for crop, seed in zip(crops, self.meshes, strict=True)]
             )
             for name, crops in self.crops.items()
         }

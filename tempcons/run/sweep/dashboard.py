@@ -10,7 +10,8 @@ from tempcons.run.sweep.plot import CURVES, ERRORS, PANELS
 
 # Blurring or freezing the video can lower a warping error too, so the errors are plotted against each cost.
 COSTS = ("lpips", "drift", "sharpness", "coarse_detail", "motion", "followed")
-METRICS = (*ERRORS, "e_warp_reduction", "e_warp_lai2018_reduction", *COSTS, "blinks")
+METRICS = (*ERRORS, "e_warp_reduction", "e_warp_lai2018_reduction", *COSTS, "lip_motion", "blinks")
+KEPT = ("followed", "lip_motion", "blinks")  # a frozen face has no flicker, so these stand beside each gain
 SETTINGS = ("lambda_r", "alpha", "seed")
 # Only some runs have the motion step. A panel of its own for their videos would be empty for the others.
 VIDEOS = "direct", "phase1", "phase2", WARP, MOVED
@@ -19,6 +20,7 @@ BARS |= {
     f"reduction of {name} by the phases, in percent": [f"{comparison}/{error}_reduction" for comparison in COMPARISONS]
     for error, name in ERRORS.items()
 }
+BARS |= {"motion, lips and blinks of the result (source: 1)": list(KEPT)}
 BARS |= {f"{name.upper()} of the reconstruction": [f"reconstruction/{name}"] for name in ("psnr", "lpips")}
 MAX_RUNS = 1000  # a panel would show only the first ten
 # The setting in the logged config that names the option of a config group.
@@ -52,6 +54,8 @@ def make_workspace(entity: str, project: str, group: str | None, group_by: Seque
     curves: list[Any] = [wr.LinePlot(title=title, x="step", y=[key]) for key, title in CURVES.items()]
     delivered: list[Any] = [
         bar_plot("E_warp of the face", DELIVERED),
+        bar_plot("reduction of E_warp by the phases, in percent", ["delivered/e_warp_reduction"]),
+        bar_plot("motion, lips and blinks (source: 1)", [f"delivered/{name}" for name in KEPT]),
         wr.MediaBrowser(media_keys=["full"]),
     ]
     sections = [

@@ -11,7 +11,7 @@ from omegaconf import OmegaConf
 
 from tempcons.base.settings.quoting import CLIP, program
 from tempcons.base.settings.saved_run import SWEEP_FILE, read_saved_settings
-from tempcons.consistency.stage_names import COMPARISONS, CONTROLS, MOVED, SOURCE, STAGES, compared_videos
+from tempcons.consistency.stage_names import COMPARISONS, CONTROLS, MOVED, SOURCE, STAGES, STILL, compared_videos
 from tempcons.errors import InputError
 from tempcons.networks.training.logger_settings import CURVES_FILE
 from tempcons.run.record import used_settings
@@ -203,7 +203,8 @@ def has_motion_step(method: str, result_has_it: bool, config: Mapping[str, Any])
     """Return whether one of a job's methods has the motion step, given the job's settings by their dotted names."""
     if method in (*STAGES, SOURCE):
         return method == MOVED
-    if method in CONTROLS or config.get("metrics.same_motion_step"):
+    is_control = method in CONTROLS and (method not in STILL or config.get("metrics.controls"))
+    if is_control or config.get("metrics.same_motion_step"):
         return result_has_it
     return method == f"recipe_{config.get('compare.recipe')}" and bool(config.get("compare.residual_motion"))
 

@@ -59,7 +59,7 @@ def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
         history = pd.DataFrame(run.history)
         assert history.dropna(subset="train/loss").step.tolist() == list(range(14))
         estimates = history.dropna(subset=["estimate/e_warp", "estimate/lpips"])
-        assert estimates.groupby("train/phase").step.agg(list).to_dict() == {1: [0, 4, 8], 2: [8, 10, 12, 14, 15]}
+        assert estimates.groupby("train/phase").step.agg(list).to_dict() == {1: [0, 4, 8], 2: [8, 10, 12, 14, 15, 16]}
         assert estimates["estimate/lpips"].iloc[0] == pytest.approx(0, abs=1e-5), "before the first step"
         curve = history[history["train/phase"] == 1][["step", *CURVES]].reset_index(drop=True)
         assert curve.equals(first_phase.setdefault(job.alpha, curve)), "the second job has phase 1 from the cache"
