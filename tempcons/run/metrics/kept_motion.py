@@ -99,7 +99,7 @@ def followed_and_blinks(
     def products(pair: tuple[int, int]) -> np.ndarray:
         real = _face_flow(source, pair)
         flows = [real if frames is source else _face_flow(frames, pair) for frames in videos.values()]
-        return np.stack([real, *flows]) @ real
+        return np.array([flow @ real for flow in (real, *flows)])  # one matrix would round each row differently
 
     own, *shared = sum(in_threads(products, pairs), np.zeros(1 + len(videos))).tolist()
     closed = closed_eyes(lid_gaps(geometry.points))
