@@ -65,8 +65,9 @@ def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
         assert curve.equals(first_phase.setdefault(job.alpha, curve)), "the second job has phase 1 from the cache"
 
         bars = [key for keys in dashboard.BARS.values() for key in keys]
-        assert {*dashboard.METRICS, *dashboard.COSTS, *bars} - set(run.summary) == {"blinks"}
+        assert {*dashboard.METRICS, *dashboard.COSTS, *bars} - set(run.summary) == {"blinks", "lip_motion"}
         assert metrics["phase2"]["blinks"] is None, "nobody blinks in this clip"
+        assert metrics["phase2"]["lip_motion"] is None, "and nobody speaks"
         assert set(dashboard.SETTINGS) <= set(run.config)
         assert {*CURVES, *dashboard.MEDIA, "phase1-epoch", "phase1-e_warp", "phase2-lpips"} <= set(history)
 

@@ -54,6 +54,8 @@ def test_a_photo_inherits_nothing_and_is_never_called_a_video(browser, frames, t
     browser.click("#show-results")
     browser.page.locator("#made button", has_text="me (sunglasses)").click()
     browser.wait_for("document.querySelector('#result').open && document.querySelector('#photo').naturalWidth === 640")
+    script = "document.querySelector('script[type=module]').src"
+    browser.evaluate(f"import(new URL('results.js', {script})).then((results) => results.listResults())")
     browser.page.keyboard.press("Escape")
     browser.page.locator("#made button:focus").wait_for()
 

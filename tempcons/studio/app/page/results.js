@@ -45,7 +45,11 @@ export function showReport(result) {
 export async function listResults() {
   const results = await get("/finished");
   $("finished").hidden = !results.length;
-  $("made").replaceChildren(...results.map(createEntry));
+  // An entry keeps its element, because a closing dialog returns the focus to it.
+  const entries = new Map([...$("made").children].map((entry) => [entry.dataset.id, entry]));
+  const focused = document.activeElement;
+  $("made").replaceChildren(...results.map((result) => linkEntry(entries.get(result.id) ?? createEntry(result), result)));
+  if ($("made").contains(focused)) focused.focus({ preventScroll: true });
   return results.length;
 }
 
@@ -60,7 +64,13 @@ function createEntry(result) {
   observer.observe(picture);
   const date = new Date(1000 * result.made).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
   const parts = [picture, create("span", {}, stem(result.name)), create("small", {}, date)];
-  return create("li", {}, create("button", { onclick: () => showResult(result) }, ...parts));
+  return create("li", {}, create("button", {}, ...parts));
+}
+
+function linkEntry(entry, result) {
+  entry.dataset.id = result.id;
+  entry.firstChild.onclick = () => showResult(result);
+  return entry;
 }
 
 // The answer is a button in another place, which a double click can't hit.
