@@ -1,5 +1,7 @@
 """The Python API, with one function per command: ``tempcons.edit("talk.mp4", "heavy make-up")``."""
 
+from __future__ import annotations  # inspect.signature would look up the names that only mypy imports
+
 from dataclasses import dataclass
 from os import PathLike
 from pathlib import Path

@@ -1,5 +1,7 @@
 """The method as a function, for any generator and its codes; and saving and loading its result."""
 
+from __future__ import annotations  # inspect.signature would look up the names that only mypy imports
+
 import glob
 import json
 import shutil

@@ -1,5 +1,6 @@
 """The names that ``tempcons`` offers: they load lazily, and the manual uses no others."""
 
+import inspect
 import re
 import subprocess
 import sys
@@ -47,3 +48,11 @@ def test_the_manual_uses_only_public_names(page):
     used = set(re.findall(r"(?<![\w/.])tempcons\.(\w+)", text))
     used.update(*(names.split(", ") for names in re.findall(r"from tempcons import (\w+(?:, \w+)*)", text)))
     assert used <= set(tempcons.__all__)
+
+
+@pytest.mark.parametrize("name", tempcons.__all__)
+def test_the_signatures_of_a_public_name_can_be_inspected(name):
+    value = getattr(tempcons, name)
+    members = [value, *vars(value).values()] if inspect.isclass(value) else [value]
+    for function in filter(inspect.isfunction, members):
+        inspect.signature(function).bind_partial()  # raises NameError for an annotation that it can't evaluate

@@ -1,5 +1,7 @@
 """The interface of an inversion method. This module can be imported without PyTorch."""
 
+from __future__ import annotations  # inspect.signature would look up the names that only mypy imports
+
 from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING
 

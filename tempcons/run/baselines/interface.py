@@ -1,5 +1,7 @@
 """The interface of a baseline, and the settings of Deep Video Prior. This module can be imported without Lightning."""
 
+from __future__ import annotations  # inspect.signature would look up the names that only mypy imports
+
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
