@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 import pandas as pd
 
+from tempcons.consistency.stage_names import FROZEN
 from tempcons.run.sweep.columns import AIMS, Notation, heading_of, with_best
 from tempcons.run.sweep.sections import Section
 from tempcons.run.sweep.summary import SPREAD
@@ -15,7 +16,7 @@ from tempcons.run.sweep.variants import SIGNIFICANCE, Variant, differs_from_zero
 
 # Clips differ tenfold in these errors, so each is divided by that of the first method before any mean is taken.
 ERRORS = ("e_warp", "e_warp_2", "e_warp_lai2018", "e_long")
-CHANGES = "The warping errors are changes from the first row, which is the {first}. That row is never bold."
+CHANGES = "The warping errors are changes from the first row, the {first}. It is never bold, nor is a frozen face."
 WINS = (
     "A lower error or LPIPS is better. Detail and motion are better if they are closer to 1. "
     f"A star means that a paired t-test gives p < {SIGNIFICANCE}, for or against that method."
@@ -63,7 +64,9 @@ class Rivals:
         explanations = [CHANGES.format(first=names[0]), *([SPREAD.format(unit=unit)] if has_spread(variants) else [])]
         section = Section(title, pd.DataFrame({"method": names}), pd.DataFrame(values), (*warnings,), (*explanations,))
         means = pd.DataFrame([variant.metrics[self.metrics].mean() for variant in variants])
-        return with_best(section, means, [range(1, len(variants))])  # the first row is the yardstick
+        # The first row is the yardstick, and a frozen face would win the errors by giving up the video.
+        competing = [row for row, method in enumerate(self.methods) if row and method != FROZEN]
+        return with_best(section, means, [competing])
 
     def _wins(self, winner: str, titles: Mapping[str, str]) -> Section:
         def cell(other: str, metric: str) -> str:

@@ -11,7 +11,7 @@ from pathlib import Path
 import pandas as pd
 
 from tempcons.base.settings.quoting import CLIP
-from tempcons.consistency.stage_names import CONTROLS, SOURCE, WARP
+from tempcons.consistency.stage_names import CONTROLS, FROZEN, SOURCE, WARP
 from tempcons.errors import InputError
 from tempcons.run.metrics.table import decimals_for
 from tempcons.run.sweep.clips import clip_columns, common_clips, describe_differences, describe_left_out
@@ -26,7 +26,7 @@ from tempcons.run.sweep.variants import group_jobs
 
 PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
 DOMAINS = {"1": "out", "2": "in"}
-RIVALS = "Methods with the motion step compete apart from the others. The direct edit and the source are never bold."
+RIVALS = "Methods with the motion step compete apart. The direct edit, the source and a frozen face are never bold."
 FORMATS = (*MARKUPS, "csv")
 
 
@@ -159,11 +159,11 @@ def summarise_paper(study: Study, number: str | None = None) -> tuple[pd.DataFra
 def _rival_rows(table: pd.DataFrame, selected: pd.DataFrame) -> list[list[int]]:
     """Return the rows of a :func:`paper_table` that differ only in their method, and agree in the motion step.
 
-    The direct edit and the source are what the others are measured against, so they are in no group.
+    The direct edit, the source and the frozen face are what the others are measured against, so they are in no group.
     """
     names = [name for name in ("settings", "method") if name in table]
     rows = table.join(selected.groupby(names)[MOTION_STEP].max(), on=names)
-    rows = rows[~rows.method.isin(["direct", WARP, SOURCE])]
+    rows = rows[~rows.method.isin(["direct", WARP, SOURCE, FROZEN])]
     keys = [name for name in ("edit", "domain", "settings", MOTION_STEP) if name in rows]
     return [list(group.index) for _, group in rows.groupby(keys)]
 

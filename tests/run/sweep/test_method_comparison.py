@@ -136,11 +136,12 @@ def test_the_best_value_is_bold_among_the_rivals_of_the_direct_edit(tmp_path, ca
     def row(e_warp, lpips, lips):
         return {"e_warp": e_warp * 1e-4, "distance": lpips, "lip_motion": lips}
 
-    write(tmp_path, "", direct=row(9, 0, 1), phase2=row(4, 0.1, 0.9), dvp=row(5, 0.1, 1.3), frozen=row(1, 0.2, 0.0))
+    others = {"dvp": row(5, 0.1, 1.3), "recipe_paper": row(6, 0.2, 0.5), "frozen": row(1, 0.2, 0.0)}
+    write(tmp_path, "", direct=row(9, 0, 1), phase2=row(4, 0.1, 0.9), **others)
     main([*action.split(), str(tmp_path)])
     text = capsys.readouterr().out
     ours = "ours" if action == "paper" else TITLES["phase2"]
-    assert bold_rows(text, "e_warp ↓") == [TITLES["frozen"]]
+    assert bold_rows(text, "e_warp ↓") == [ours], "a frozen face doesn't compete"
     assert bold_rows(text, "lip_motion →1") == [ours]
     assert sorted(bold_rows(text, "lpips ↓")) == ["Deep Video Prior", ours]
     main([*action.split(), str(tmp_path), "--format=tex"])
