@@ -18,7 +18,7 @@ from tempcons.networks.weights.stored import save_codes, save_generator, saved_c
 
 FRAMES_FILE, CODES_FILE, GENERATOR_FILE = "frames.npy", "codes.safetensors", "generator.safetensors"
 # Settings that no phase reads: a label, what a run does before and after them, and factors that a plan has applied.
-NOT_IN_KEY = ("recipe", "typical_anchor", "residual_motion", "calm_lr_factor", "device_lr_power")
+NOT_IN_KEY = ("recipe", "typical_anchor", "residual_motion", "calm_lr_factor", "device_lr_power", "full_step_r_weight")
 
 
 def settings_key(plan: PhasePlan) -> dict[str, Any]:

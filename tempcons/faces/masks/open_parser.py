@@ -61,6 +61,8 @@ class OpenParser(MaskTracker):
         hidden = hand | comparison.entered | comparison.non_skin
         self.is_occluded = bool(moving.any())
         self._skin.update(comparison, points, face & (1 - (halo | hidden)))
+        # Nothing has examined the pixels in which the person is in doubt. They stay only as the soft edge of the skin.
+        visible *= cv2.dilate(face & (1 - hidden), DISC)
         occluder = blur(moving.astype(np.float32), FEATHER_PX)
         hidden = blur(hidden.astype(np.float32), FEATHER_PX)
         visible *= 1 - hidden

@@ -34,7 +34,7 @@ ROWS = (
     *COMPARISONS,
 )
 # The losses, and what callbacks log. Users choose some of these names, so only a trial shows whether they exist.
-OPEN_KEYS = re.compile(r"train/(loss(_\w+)?|phase)|(gradient|lr)/\w+|phase[12]-.+|step|val/after_\w+")
+OPEN_KEYS = re.compile(r"train/(loss(_\w+)?|phase)|(gradient|lr)/\w+|phase[12]-.+|step|val/(after_\w+|table)")
 
 
 def is_search(hydra: Any) -> bool:
