@@ -163,5 +163,6 @@ def test_a_junction_called_latest_is_no_further_run(tmp_path, monkeypatch):
     own = write_job(tmp_path / "outputs/day/run", "seed=1")
     (own / "status.json").unlink()
     (tmp_path / "outputs/latest").symlink_to(run)
+    monkeypatch.setattr(Path, "is_junction", Path.is_symlink)
     monkeypatch.setattr(Path, "is_symlink", lambda _: False)  # as for a junction
     assert list(sweeps_and_runs(tmp_path / "outputs")) == [own]
