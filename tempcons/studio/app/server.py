@@ -23,7 +23,7 @@ from tempcons.studio.app.messages import UNUSABLE_FILTER, describe_error
 from tempcons.studio.app.options import Options
 from tempcons.studio.app.playback import PlayableCopies, poster
 from tempcons.studio.app.sliders import baked_edits
-from tempcons.studio.app.tiles import OWN, read_text, tiles_for_text
+from tempcons.studio.app.tiles import OWN, read_text
 from tempcons.studio.app.transfers import SOURCE, jpeg_response, receive
 from tempcons.studio.app.workspace import Workspace
 from tempcons.studio.filters.file import load_filter
@@ -130,8 +130,7 @@ class Server:
         text = request.query["text"]
         family = self.options.family
         chosen = await request.json() if request.can_read_body else {}
-        reading, turned_off = read_text(text, bundled, chosen)
-        tiles = tiles_for_text(text, bundled, chosen)
+        reading, tiles, turned_off = read_text(text, bundled, chosen)
         answer = {"tiles": list(map(asdict, tiles)), "turned_off": turned_off, "shown": True, "notes": reading.notes}
         if len(tiles) > 1 or any(wish.strength != 1 for wish in reading.requests):  # one plain tile explains itself
             answer["reading"] = str(reading)

@@ -87,8 +87,8 @@ def _generator_tile(name: str, is_style: bool) -> Tile:
     return replace(tile, reshapes=True, needs_run=name in NEED_INVERSION)
 
 
-def read_text(text: str, tiles: Sequence[Tile], chosen: Mapping[str, str]) -> tuple[Reading, list[str]]:
-    """Return the edits that a text adds, and the names of the tiles that it turns off.
+def read_text(text: str, tiles: Sequence[Tile], chosen: Mapping[str, str]) -> tuple[Reading, list[Tile], list[str]]:
+    """Return the edits that a text adds, a tile for each (one of ``tiles``, or a new one), and the names it turns off.
 
     A negation such as "no glasses" turns off the chosen tiles that it names. Only if there are none, it is an edit.
 
@@ -107,18 +107,7 @@ def read_text(text: str, tiles: Sequence[Tile], chosen: Mapping[str, str]) -> tu
         turned_off += names
         if not names:
             added.append(request)
-    return replace(reading, requests=added), turned_off
-
-
-def tiles_for_text(text: str, tiles: Sequence[Tile], chosen: Mapping[str, str] | None = None) -> list[Tile]:
-    """Return a tile for each edit that :func:`read_text` finds: one of ``tiles``, or a new one.
-
-    Raises:
-        ConfigError: the text asks for no change, or for one that can't be made.
-    """
-    by_name = {tile.name: tile for tile in tiles}
-    reading, _ = read_text(text, tiles, chosen or {})
-    return [_tile_for(request, by_name) for request in reading.requests]
+    return replace(reading, requests=added), [_tile_for(request, by_name) for request in added], turned_off
 
 
 def _chosen_for(request: Request, tiles: dict[str, Tile], chosen: Mapping[str, str]) -> list[str]:

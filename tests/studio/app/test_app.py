@@ -13,7 +13,7 @@ from tempcons.studio.app.export import span_arguments
 from tempcons.studio.app.finished import Results
 from tempcons.studio.app.library import Choice, Library, parse_person
 from tempcons.studio.app.sliders import offered_edits, title_and_range
-from tempcons.studio.app.tiles import list_tiles, tiles_for_text
+from tempcons.studio.app.tiles import list_tiles, read_text
 from tempcons.video.span import Span
 
 pytestmark = pytest.mark.slow
@@ -58,7 +58,8 @@ def test_tiles_that_are_marked_as_filters_have_a_filter():
     ],
 )
 def test_a_text_means_tiles_or_a_prompt(text, names):
-    assert [tile.name for tile in tiles_for_text(text, list_tiles("mobile"))] == names
+    _, tiles, _ = read_text(text, list_tiles("mobile"), {})
+    assert [tile.name for tile in tiles] == names
 
 
 def test_edits_are_parsed_with_colours_strengths_and_place():

@@ -9,7 +9,7 @@ from tempcons.api import compose
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import expand_arguments
 from tempcons.studio.app.library import Choice, Library
-from tempcons.studio.app.tiles import tiles_for_text
+from tempcons.studio.app.tiles import read_text
 from tempcons.studio.filters.catalogue import find_filter, is_filter_name
 from tempcons.studio.sentences.parser import parse_text
 from tempcons.studio.sentences.vocabulary import NEAREST
@@ -27,7 +27,7 @@ def test_a_sentence_is_read_right(sentence, expected):
 
 @pytest.mark.parametrize("sentence", [sentence for sentence, expected in SENTENCES if expected != "error"])
 def test_a_tile_means_what_its_part_of_the_sentence_does(sentence):
-    tiles = tiles_for_text(sentence, [*LIBRARY.tiles.values()])
+    _, tiles, _ = read_text(sentence, [*LIBRARY.tiles.values()], {})
     for request, tile in zip(parse_text(sentence, NAMES).requests, tiles, strict=True):
         assert tile.is_filter == bool(request.filter) == (LIBRARY.find(Choice(tile.name, 1)) is not None)
         if not tile.is_filter or request.strength != 1:  # its name is parsed again when it is rendered

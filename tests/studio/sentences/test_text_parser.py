@@ -7,7 +7,7 @@ from tempcons.base.settings.cli import CONF
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import expand_arguments
 from tempcons.studio.app.library import Choice, Library
-from tempcons.studio.app.tiles import tiles_for_text
+from tempcons.studio.app.tiles import read_text
 from tempcons.studio.effects.colours import parse_colour
 from tempcons.studio.filters.catalogue import find_filter
 from tempcons.studio.sentences.parser import parse_text
@@ -86,9 +86,8 @@ def test_the_command_says_how_it_reads_a_text(text, meaning, capsys):
 
 @pytest.mark.parametrize("text", PHRASES)
 def test_the_page_reads_a_text_as_the_command_does(text):
-    for request, tile in zip(
-        parse_text(text, NAMES).requests, tiles_for_text(text, [*LIBRARY.tiles.values()]), strict=True
-    ):
+    _, tiles, _ = read_text(text, [*LIBRARY.tiles.values()], {})
+    for request, tile in zip(parse_text(text, NAMES).requests, tiles, strict=True):
         assert tile.is_filter == bool(request.filter) == (LIBRARY.find(Choice(tile.name, 1)) is not None)
         if not tile.is_filter or request.strength != 1:  # its name is parsed again when it is rendered
             [again] = parse_text(tile.name, NAMES).requests
@@ -97,7 +96,7 @@ def test_the_page_reads_a_text_as_the_command_does(text):
 
 def test_every_tile_answers_to_its_label():
     tiles = [*LIBRARY.tiles.values()]
-    assert [tiles_for_text(tile.label, tiles) for tile in tiles] == [[tile] for tile in tiles]
+    assert [read_text(tile.label, tiles, {})[1] for tile in tiles] == [[tile] for tile in tiles]
 
 
 @pytest.mark.parametrize(("text", "message"), REFUSED.items())
@@ -106,7 +105,7 @@ def test_what_cannot_be_done_is_refused_before_anything_loads(text, message):
         with pytest.raises(ConfigError, match=message):
             expand_arguments([form.format(text)])
     with pytest.raises(ConfigError, match=message):
-        tiles_for_text(text, [])
+        read_text(text, [], {})
 
 
 def test_an_apostrophe_stays_text_in_a_list_of_people():
