@@ -147,20 +147,11 @@ class DetailedGenerator(MobileStyleGAN):
         with self.detail.precision(w.device):
             return super().synthesis(w, noise)
 
-    def render_window(
-        self,
-        w: Tensor,
-        rows: slice,
-        columns: slice,
-        size: int | None = None,
-        *,
-        noise: Noise = "const",
-        start: Tensor | None = None,
-    ) -> Tensor:
+    def noises_for_window(self, w: Tensor, window: Window, size: int, noise: Noise) -> Sequence[Tensor | None]:
         """See the base class. The maps are computed only around the window, which changes them a little."""
-        if noise == "const":
-            noise = self._with_maps(w, cells_around((rows, columns), size or self.size, CELLS, MARGIN_CELLS))
-        return super().render_window(w, rows, columns, size, noise=noise, start=start)
+        if noise != "const":
+            return self.noises_of(w, noise)
+        return self._with_maps(w, cells_around(window, size, CELLS, MARGIN_CELLS))
 
     def noises_of(self, w: Tensor, noise: Noise = "const") -> Sequence[Tensor | None]:
         return self._with_maps(w, ALL_CELLS) if noise == "const" else super().noises_of(w, noise)

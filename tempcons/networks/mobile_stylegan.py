@@ -238,30 +238,27 @@ class MobileStyleGAN(FaceGenerator):
         """
         size = size or self.size
         last = BEFORE_HEAD if self.uses_head and size == HEAD_SIZE else min(size, max(self.channels))
-        x, inner = self.window_features(w, rows, columns, size, last, noise, start)
+        noises = self.noises_for_window(w, (rows, columns), size, noise)
+        x, inner = self.window_features(w, (rows, columns), size, last, noises, start)
         return self.map_colours(self._image(x, w, last, size)[(..., *inner)])
 
+    def noises_for_window(self, w: Tensor, window: Window, size: int, noise: Noise) -> Sequence[Tensor | None]:
+        """Like :meth:`noises_of`, but the maps need to be right only around a window of images of ``size`` px."""
+        return self.noises_of(w, noise)
+
     def window_features(
-        self,
-        w: Tensor,
-        rows: slice,
-        columns: slice,
-        size: int,
-        last: int,
-        noise: Noise = "const",
-        start: Tensor | None = None,
+        self, w: Tensor, window: Window, size: int, last: int, noises: Sequence[Tensor | None], start: Tensor | None
     ) -> tuple[Tensor, Window]:
         """Return the features at ``last`` px that a window of an image depends on, and its slices in their output."""
-        noises = self.noises_of(w, noise)
         start = self._features_from_input(w, noises, 4)[0] if start is None else start
-        field = cells_around((rows, columns), size, start.shape[-1], RECEPTIVE_MARGIN)
+        field = cells_around(window, size, start.shape[-1], RECEPTIVE_MARGIN)
         x = _crop(start, field)
         for row, side, block in self._blocks(start.shape[-1], last):
             upsampled = scaled_window(field, 2)
-            field = cells_around((rows, columns), size, side, RECEPTIVE_MARGIN)
+            field = cells_around(window, size, side, RECEPTIVE_MARGIN)
             window_noises = [None if maps is None else maps[(..., *upsampled)] for maps in noises[row : row + 2]]
             x = self.run(block, x, w[:, row : row + 2], window_noises, _within(field, upsampled))
-        return x, _within((rows, columns), scaled_window(field, size // last))
+        return x, _within(window, scaled_window(field, size // last))
 
     def to_image(self, features: Features, w: Tensor) -> Tensor:
         (x,) = features

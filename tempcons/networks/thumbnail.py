@@ -53,6 +53,7 @@ class Thumbnails(nn.Module):
 
     def render_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:
         """Render a window (B, 3, h, w) of the images of :meth:`synthesis`."""
-        x, window = self.generator.window_features(w, rows, columns, SIZE, FEATURE_SIZE)
+        noises = self.generator.noises_of(w)
+        x, window = self.generator.window_features(w, (rows, columns), SIZE, FEATURE_SIZE, noises, start=None)
         images: Tensor = self.head(x, w)[(..., *window)]
         return images
