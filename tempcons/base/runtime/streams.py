@@ -2,7 +2,7 @@
 
 from collections import deque
 from collections.abc import Callable, Generator, Hashable, Iterable, Iterator
-from concurrent.futures import Executor, Future, ThreadPoolExecutor, wait
+from concurrent.futures import ThreadPoolExecutor
 from functools import cache, lru_cache, partial
 from threading import Lock
 from typing import Any
@@ -30,23 +30,7 @@ def in_parallel[Item, Result](
 ) -> Iterator[Result]:
     """Yield a function's results in order, while some threads compute the next ones."""
     with ThreadPoolExecutor(threads) as pool:
-        yield from map_ahead(pool, function, items, threads)
-
-
-def map_ahead[Item, Result](
-    pool: Executor, function: Callable[[Item], Result], items: Iterable[Item], ahead: int
-) -> Iterator[Result]:
-    """Like ``pool.map``, but only ``ahead`` items are read in advance. No call is still running when it has ended."""
-    pending = deque[Future[Result]]()
-    try:
-        for item in items:
-            pending.append(pool.submit(function, item))
-            if len(pending) > ahead:
-                yield pending.popleft().result()
-        while pending:
-            yield pending.popleft().result()
-    finally:
-        wait(pending)
+        yield from pool.map(function, items, buffersize=threads)
 
 
 def shared_cache[Result](function: Callable[..., Result], size: int) -> Callable[..., Result]:

@@ -4,16 +4,15 @@ One frame is too little work for a library's own thread pool, which synchronises
 processes frames of its own.
 """
 
+from collections import deque
 from collections.abc import Callable, Iterable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from functools import cache
 from threading import Barrier
 
 import cv2
 import torch
 from torch import Tensor
-
-from tempcons.base.runtime.streams import map_ahead
 
 AT_ONCE = 4  # maximum number of concurrent frames; more would fill a small GPU
 
@@ -46,8 +45,18 @@ def in_threads[Item, Result](
     num_workers = min(AT_ONCE, threads)
     if num_workers == 1 or torch.device(device).type != "cpu":
         yield from map(function, items)
-    else:
-        yield from map_ahead(_workers(num_workers, threads), function, items, num_workers)
+        return
+    workers = _workers(num_workers, threads)
+    pending = deque[Future[Result]]()
+    try:
+        for item in items:
+            pending.append(workers.submit(function, item))
+            if len(pending) > num_workers:
+                yield pending.popleft().result()
+        while pending:
+            yield pending.popleft().result()
+    finally:
+        wait(pending)  # unlike with ``workers.map``, no call is still running when this has ended
 
 
 def sum_in_threads(*terms: tuple[Callable[[Tensor], Tensor], Tensor]) -> Tensor:
