@@ -8,21 +8,17 @@ from contextlib import contextmanager
 from tempcons.studio.app.messages import describe_warning
 
 
-class _Forwarder(logging.Handler):
-    def __init__(self, receive: Callable[[str], object]) -> None:
-        super().__init__(logging.WARNING)
-        self._receive = receive
-
-    def emit(self, record: logging.LogRecord) -> None:
-        if text := describe_warning(record.getMessage()):
-            self._receive(text)
-
-
 @contextmanager
 def forward_warnings(receive: Callable[[str], object], all_threads: bool = False) -> Iterator[None]:
     """Call a function with each warning that the package logs in this thread, in the words of the page."""
+
+    class Forwarder(logging.Handler):
+        def emit(self, record: logging.LogRecord) -> None:
+            if text := describe_warning(record.getMessage()):
+                receive(text)
+
     logger = logging.getLogger("tempcons")
-    handler = _Forwarder(receive)
+    handler = Forwarder(logging.WARNING)
     thread = threading.get_ident()
     handler.addFilter(lambda record: all_threads or record.thread == thread)
     logger.addHandler(handler)

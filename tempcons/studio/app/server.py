@@ -86,7 +86,7 @@ class Server:
             ]
         )
         application.on_shutdown.extend([self.camera.close, self.clips.sessions.close_sockets])
-        application.on_response_prepare.extend([revalidate, self._name_instance, self.access.add_headers])
+        application.on_response_prepare.extend([self._add_headers, self.access.add_headers])
         return application
 
     async def load_networks(self) -> None:
@@ -103,8 +103,9 @@ class Server:
         self._copies.close()
         self.workspace.close()
 
-    async def _name_instance(self, request: web.Request, response: web.StreamResponse) -> None:
-        """Let an open page notice that the program was restarted."""
+    async def _add_headers(self, request: web.Request, response: web.StreamResponse) -> None:
+        """Keep the browser from mixing in cached scripts of another version, and let an open page notice a restart."""
+        response.headers.setdefault("Cache-Control", "no-cache")
         response.headers["X-Instance"] = self._instance
 
     async def page(self, request: web.Request) -> web.FileResponse:
@@ -199,11 +200,6 @@ def _refuse_unusable(path: Path) -> Iterator[None]:
     except (InputError, WeightsError) as error:
         log.warning("%s", error)
         raise web.HTTPUnprocessableEntity(text=UNUSABLE_FILTER.format(name=path.name)) from error
-
-
-async def revalidate(request: web.Request, response: web.StreamResponse) -> None:
-    """Keep the browser from mixing cached scripts of another version with this one's."""
-    response.headers.setdefault("Cache-Control", "no-cache")
 
 
 @web.middleware
