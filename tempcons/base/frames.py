@@ -264,12 +264,6 @@ def npy_writer(path: Path, shape: tuple[int, ...], dtype: DTypeLike) -> Iterator
         yield lambda rows: file.write(np.ascontiguousarray(rows, dtype).data)
 
 
-def write_array(path: Path, array: np.ndarray) -> None:
-    """Write a whole array with :func:`npy_writer`."""
-    with npy_writer(path, array.shape, array.dtype) as write:
-        write(array)
-
-
 @contextmanager
 def pack(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.ndarray], object]]:
     """Yield a function that appends (B, H, W, 3) uint8 frames to a new lossless video of shape (T, H, W)."""

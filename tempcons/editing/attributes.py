@@ -9,16 +9,10 @@ from tempcons.editing.editor import Edit
 from tempcons.networks.family import Records
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.linear_probes import LinearProbes
-from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.weights.assets import load_asset
 
 # Bundled directions that add an attribute, and the asset with that attribute's linear probes.
 PROBE_ASSETS = {"eyeglasses": "glasses", "sunglasses": "glasses", "beard": "beard"}
-
-
-def has_probes(direction: str, generator: ImageGenerator) -> bool:
-    """Return whether there are probes for a bundled direction; they were fitted to MobileStyleGAN."""
-    return direction in PROBE_ASSETS and isinstance(generator, MobileStyleGAN)
 
 
 def replace_attribute(

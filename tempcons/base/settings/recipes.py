@@ -58,15 +58,11 @@ def resolve_recipes(raw: dict[str, Any], names: Collection[str], on_mesh: bool =
     chosen = {name: raw[name] for name in (*names, "compare") if name in raw} | {"domain": domain}
     values = plain_values(OmegaConf.create(raw | chosen), throw_on_missing=False)
     phases = [f"{recipe}{phase}" for recipe in ("", "compare.") for phase in PHASE_SECTIONS]
-    if fixed := [name for name in phases if _has_own_steps(section_of(chosen, name))]:
+    # Unresolved steps that are a number are the user's, so the budget must not adapt them.
+    if fixed := [name for name in phases if isinstance(section_of(chosen, name).get("steps"), int)]:
         unadapted = OmegaConf.create(raw | chosen | {"budget": raw["budget"] | ADAPTING_STEPS})
         for name in fixed:
             section = section_of(values, name)
             section |= plain_values(OmegaConf.select(unadapted, name), throw_on_missing=False)
             section.setdefault("repeat_pairs", True)  # only the budget's steps are an upper limit
     return {name: values[name] for name in chosen}
-
-
-def _has_own_steps(section: dict[str, Any]) -> bool:
-    """Whether a phase's unresolved steps are a number. That is the user's, so the budget must not adapt it."""
-    return isinstance(section.get("steps"), int)

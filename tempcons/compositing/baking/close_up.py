@@ -72,7 +72,10 @@ def render_close_up(
         if index % RELEASE_EVERY == RELEASE_EVERY - 1:
             release_freed_memory()
         coarse = rendering.frames.take(index).astype(np.float32)
-        rows, columns = mask_window(region(index)) if callable(region) else region_window(geometry, index, region)
+        if callable(region):
+            rows, columns = mask_window(region(index))
+        else:
+            rows, columns = mask_window(region_mask(geometry, index, BEFORE_HEAD, region), MARGIN)
         unwarped = partial(network.render_window, rendering.codes[[index]].to(device), size=SIZE)
         flows = None if rendering.flows is None else rendering.flows[[index]].to(device)
         with autocast(device, precision):
@@ -83,11 +86,6 @@ def render_close_up(
         return cv2.resize(result, (size, size), interpolation=cv2.INTER_AREA)
 
     return render
-
-
-def region_window(geometry: Geometry, index: int, region: Region) -> tuple[slice, slice]:
-    """Return the rows and columns, at ``SIZE`` px, that contain a region."""
-    return mask_window(region_mask(geometry, index, BEFORE_HEAD, region), MARGIN)
 
 
 def mask_window(mask: np.ndarray, margin: int = 2) -> tuple[slice, slice]:

@@ -14,7 +14,7 @@ import torch
 from torch import Tensor
 
 from tempcons.base.cache import CHECKPOINT
-from tempcons.base.frames import Frames, to_frames, write_array, write_frames
+from tempcons.base.frames import Frames, npy_writer, to_frames, write_frames
 from tempcons.base.resample import warp_images
 from tempcons.base.runtime.progress import track
 from tempcons.compositing.replacement.regions import dilated, region_mask
@@ -126,7 +126,9 @@ def tune_scenes(
         with autocast(device, trainer.used_precision):
             tune(tuned, batch, config, config.steps if is_first else config.steps_after)
             with torch.no_grad():
-                write_array(parts[index], to_frames(warp_images(tuned.synthesis(batch.codes), batch.flows)))
+                rendered = to_frames(warp_images(tuned.synthesis(batch.codes), batch.flows))
+        with npy_writer(parts[index], rendered.shape, rendered.dtype) as write:
+            write(rendered)
         save_state(checkpoint, tuned.state_dict(), {"done": index + 1})
     return parts
 

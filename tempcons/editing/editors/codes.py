@@ -57,9 +57,11 @@ class Direction(FileEditor, CodeEditor):
         return lambda codes: direction, files
 
     def load(self, family: Family, strength: float) -> Edit:
-        from tempcons.editing.attributes import has_probes, replace_attribute
+        from tempcons.editing.attributes import PROBE_ASSETS, replace_attribute
+        from tempcons.networks.mobile_stylegan import MobileStyleGAN
 
-        if not has_probes(self.weights, family.generator):
+        # The probes were fitted to MobileStyleGAN.
+        if self.weights not in PROBE_ASSETS or not isinstance(family.generator, MobileStyleGAN):
             return super().load(family, strength)
         removal = min(1.0, abs(strength / (self.strength or 1)))
         return replace_attribute(self.weights, *self.change(family, strength < 0), strength, removal)

@@ -196,7 +196,8 @@ class Export:
         offset_s = 0.0 if reads_source or not part.start else float(self._clip.timestamps_s[part.start])
         face = [] if self.plan.filters[0].place else [f"align.face={options.only_face}"]
         trim = part_arguments(part) if reads_source and len(part) < len(self._clip.frames) else []
-        return [*face, *trim, *span_arguments(self.plan.span, offset_s), *options.render_arguments]
+        encoding = [argument for argument in options.arguments if argument.startswith("render.")]
+        return [*face, *trim, *span_arguments(self.plan.span, offset_s), *encoding]
 
     async def _apply(self, folder: Path, source: Path, settings: Sequence[str]) -> Path:
         await asyncio.to_thread(save_handover, folder, self.plan.filters)

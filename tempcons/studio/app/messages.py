@@ -60,7 +60,7 @@ def describe_warning(text: str) -> str:
     """Return a logged warning as one line without its stage; empty if it is only about the command line."""
     text = " ".join(text.split())
     text = re.sub(r"^\w+: ", "", text)
-    text = ASIDE.sub(_usable_aside, text)
+    text = ASIDE.sub(lambda aside: "" if _needs_command_line(aside[0]) else aside[0], text)
     finding = BETWEEN_CLAUSES.split(text)[0]
     if SETTING.search(finding) or COMMAND.search(finding):
         return ""
@@ -72,10 +72,6 @@ def _in_plain_words(match: re.Match[str]) -> str:
     if match["quote"]:
         return match[0]
     return "" if match["colon"] else match["key"].replace("_", " ")
-
-
-def _usable_aside(match: re.Match[str]) -> str:
-    return "" if _needs_command_line(match[0]) else match[0]
 
 
 def _usable_remedies(text: str) -> str:

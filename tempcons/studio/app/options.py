@@ -40,11 +40,6 @@ class Options:
         return options
 
     @property
-    def render_arguments(self) -> list[str]:
-        """The arguments that say how a video is encoded."""
-        return [argument for argument in self.arguments if argument.startswith("render.")]
-
-    @property
     def own_edits(self) -> Path:
         """The config folder with the edits of loaded styles."""
         return self.temporary / "conf"

@@ -86,16 +86,13 @@ def _apply_once(
         for stem in numbered_names(name):
             record = folder / RECORDS / f"{stem}.json"
             if (files := _read_record(record, key)) and all((folder / file).is_file() for file in files.values()):
-                return _to_outcome(source, {kind: folder / file for kind, file in files.items()}, was_finished=True)
+                finished = {kind: folder / file for kind, file in files.items()}
+                return Applied(source, finished["full"], finished.get("layer"), was_finished=True)
             if not any(path.stem in (stem, f"{stem}_layer") for path in folder.iterdir()):
                 break
         written = apply_filters(filters, source, Targets(folder, stem, f"{stem}_layer", source.name), settings)
         write_json(record, {"key": key, "files": {kind: path.name for kind, path in written.items()}})
-    return _to_outcome(source, written)
-
-
-def _to_outcome(source: Path, files: dict[str, Path], was_finished: bool = False) -> Applied:
-    return Applied(source, files["full"], files.get("layer"), was_finished)
+    return Applied(source, written["full"], written.get("layer"))
 
 
 def _read_record(record: Path, key: str) -> dict[str, str]:

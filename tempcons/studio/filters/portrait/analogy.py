@@ -22,7 +22,6 @@ from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.raster import fill_polygon, silhouette
 
-GRID_PX = 272  # maximum number of samples along the longer side of the grid for flow and masks
 SIGMAS = 0.8, 1.6, 3.2  # sigmas in px of the blurs that describe a pixel's neighbourhood
 HIDDEN = 48, 32  # widths of the perceptron's hidden layers
 SAMPLES, STEPS, BATCH, RATE, DECAY = 200_000, 1500, 1024, 8e-3, 0.02
@@ -54,11 +53,6 @@ class View(NamedTuple):
     def positions(self) -> np.ndarray:
         """The pixel (h, w, 2) at each sample of the grid."""
         return (pixel_grid(self.grid.grid) + 0.5) * self.grid.step - 0.5
-
-
-def grid_of(size: tuple[int, ...]) -> Viewport:
-    """Return the viewport of the flow in a frame of size (H, W, ...)."""
-    return Viewport(0, 0, (size[0], size[1]), -(-max(size[:2]) // GRID_PX))
 
 
 def _context(view: View, field: np.ndarray) -> list[np.ndarray]:

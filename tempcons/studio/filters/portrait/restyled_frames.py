@@ -12,14 +12,16 @@ from tempcons.base.frames import reduced_size
 from tempcons.compositing.image_ops import gray
 from tempcons.compositing.keyframe_flow import blend_films, keyframe_weights
 from tempcons.compositing.layer import STRENGTH, Arrays, Bounds, Layer, Order
+from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.person import segment_person
-from tempcons.studio.filters.portrait.analogy import Analogy, View, grid_of
+from tempcons.studio.filters.portrait.analogy import Analogy, View
 from tempcons.studio.filters.portrait.coverage import Coverage
 from tempcons.studio.filters.portrait.restyled import Restyled, render_restyled
 from tempcons.video.buffer import FrameBuffer, full_window
 
+GRID_PX = 272  # maximum number of samples along the longer side of the grid for flow and masks
 FACELESS_EYES = 1 / 10  # the eye distance that the segmenter assumes without a face, relative to the frame's height
 # At most MAX_PEOPLE are tracked, if their size is at least MIN_PERSON times the largest's. Anybody else is treated as
 # background.
@@ -93,7 +95,7 @@ def view_of(pixels: np.ndarray, heads: Sequence[Head], size: tuple[int, ...]) ->
     """Bring a frame (H, W, 3) uint8 to the keyframes' size, and segment its main people."""
     heads = sorted(heads, key=lambda head: -head.pose.scale)[:MAX_PEOPLE]
     pixels, heads = resized_frame(pixels, [h for h in heads if h.pose.scale > MIN_PERSON * heads[0].pose.scale], size)
-    grid = grid_of(size)
+    grid = Viewport(0, 0, (size[0], size[1]), -(-max(size[:2]) // GRID_PX))
     small = grid.downsample(pixels)
     eyes = [(grid.local(head.points)[mesh.NOSE_BRIDGE, :2], head.pose.scale / grid.step) for head in heads]
     places = eyes or [(np.divide(grid.grid[::-1], 2), FACELESS_EYES * len(small))]
