@@ -71,7 +71,7 @@ def run(tmp_path_factory) -> Iterator[Callable[..., Scores]]:
     with pytest.MonkeyPatch.context() as patch:  # parts of the report, which the scores don't read
         patch.setattr("tempcons.consistency.monitoring.mask_images.SAVED_PAIRS", 1)
         patch.setattr("tempcons.run.metrics.drift.SAMPLES", 1)
-        patch.setattr("tempcons.run.stages.evaluation.with_kept_motion", lambda metrics, *_: metrics)
+        patch.setattr("tempcons.run.stages.evaluation.cached_kept_motion", lambda *_: {})
         yield relative_scores
 
 

@@ -29,9 +29,7 @@ class Rendering:
     codes: Tensor  # (T, ...); those of a StyleGAN are (T, L, D)
     generator: ImageGenerator
     frames: Frames  # T frames of side S
-    flows: Tensor | None = (
-        None  # (T, 2, G, G) by which the motion step has warped the frames; see :mod:`.additions.motion`
-    )
+    flows: Tensor | None = None  # (T, 2, G, G) by which :mod:`.additions.motion` has warped the frames
     folder: Path = field(default=Path(), compare=False)  # in a run, the cached stage that made it
 
     @property

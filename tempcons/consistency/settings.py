@@ -109,9 +109,7 @@ class Recipe:
     lambda_target: float  # distance to the target video; not in the paper
     lambda_sharp: float  # local detail lost relative to the direct edit; not in the paper
     min_sharpness: float = 0.0  # relative to the direct edit; a phase that ends below it is partly undone
-    target_solver: Literal["registered_mean", "steady"] = (
-        "registered_mean"  # see :mod:`tempcons.consistency.additions.target`
-    )
+    target_solver: Literal["registered_mean", "steady"] = "registered_mean"  # see :mod:`.additions.target`
     # How strongly the target ties distant frames together; 0 only removes flicker. In the registered mean, the anchor
     # counts about 4 times this as much as the frame itself. "steady" averages colours over about 16 times as many
     # frames in each direction.

@@ -47,12 +47,6 @@ class CodeUnit:
         return residuals * self.squared_lengths(residuals).clamp_min(1).rsqrt()[:, None, None]
 
 
-def code_distances(generator: ImageGenerator, codes: Tensor, refined: Tensor) -> Tensor:
-    """Return the distances (T,) by which a clip's codes (T, ...) have moved, in the unit of ``alpha``."""
-    changes = generator.to_rows(refined - codes)
-    return CodeUnit.of(generator, codes).squared_lengths(changes).sqrt()
-
-
 def step_metrics(video: Rendering, refined: Tensor, recipe: Recipe) -> dict[str, float]:
     """Measure how far the refined codes (T, ...) lie from a video's own.
 
@@ -60,7 +54,8 @@ def step_metrics(video: Rendering, refined: Tensor, recipe: Recipe) -> dict[str,
         ``code_distance``, their mean distance in the unit of ``alpha``. If the mapper has a bound, also
         ``codes_at_alpha``, the fraction of the codes that have reached it.
     """
-    distances = code_distances(video.generator, video.codes, refined)
+    changes = video.generator.to_rows(refined - video.codes)
+    distances = CodeUnit.of(video.generator, video.codes).squared_lengths(changes).sqrt()
     metrics = {"code_distance": distances.mean().item()}
     if recipe.mapper != "levels":
         metrics["codes_at_alpha"] = (distances >= AT_BOUND * recipe.alpha).float().mean().item()

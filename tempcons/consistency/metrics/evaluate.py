@@ -135,13 +135,8 @@ class Evaluator:
             devices = dict.fromkeys([*map(self._device_of, self.flows), torch.device(self.device)])
             parts = zip(*(self._measure_on(device, frames) for device in devices), strict=True)
             rows = [dict(item for part in row for item in part.items()) for row in parts]
-        summary: dict[str, Any] = {key: known_mean(row.get(key) for row in rows) for key in PER_FRAME}
-        summary["lpips"] = summary["distance"]  # stored files and users' scripts know LPIPS as "distance"
-        summary["second_flow"] = {}
-        for flow in self.flows[1:]:
-            means = {key: known_mean(row.get(f"{key}/{flow.name}") for row in rows) for key in OF_SECOND_FLOW}
-            summary["second_flow"][flow.name] = means
-        return VideoMetrics(summary, rows, problem)
+        second_flows = dict.fromkeys(flow.name for flow in self.flows[1:])
+        return on_common_pairs({name: VideoMetrics({"second_flow": second_flows}, rows, problem)})[name]
 
     def _device_of(self, flow: FlowNetwork) -> torch.device:
         """Return where a flow's errors are measured. On a GPU, OpenCV's would be computed one frame at a time."""
@@ -210,6 +205,7 @@ def on_common_pairs(videos: Mapping[str, VideoMetrics], controls: Collection[str
     compared = {}
     for name, video in videos.items():
         second_flow = {flow: by_flow[flow][name] for flow in video.summary["second_flow"]}
+        # Stored files and users' scripts know LPIPS as "distance".
         summary = means[name] | {"lpips": means[name]["distance"], "second_flow": second_flow}
         compared[name] = replace(video, summary=summary)
     return compared

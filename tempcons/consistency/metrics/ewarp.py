@@ -65,7 +65,7 @@ class OwnFlow:
     @property
     def motion_px(self) -> Tensor:
         """The mean length of the visible flow."""
-        return mean_motion(self.forward, self._visible)
+        return (flow_magnitude(self.forward) * self._visible).sum((1, 2, 3)) / self._visible.sum((1, 2, 3))
 
 
 class SourceFlow:
@@ -129,13 +129,6 @@ def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor, value_range: ValueR
     error = _squared_error(normalised(a, value_range, "a"), normalised(b, value_range, "b"), flow)
     mask = mask.float() * in_bounds_mask(flow)
     return (error.sum(1, keepdim=True) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))
-
-
-def mean_motion(flow: Tensor, mask: Tensor) -> Tensor:
-    """Return the (B,) mean magnitude in pixels of a flow (B, 2, H, W) over visible pixels."""
-    check_shape(flow, (None, 2, None, None), "flow")
-    check_shape(mask, (len(flow), 1, *flow.shape[-2:]), "mask")
-    return (flow_magnitude(flow) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))
 
 
 def range_of(images: Tensor, given: ValueRange | None = None) -> ValueRange:

@@ -105,18 +105,13 @@ def parameter_groups(
 
     ``scale`` gives the factor of a parameter's learning rate. Each group keeps it, and the name of its ``setting``.
     """
-    groups: dict[tuple[bool, float], list[nn.Parameter]] = {}
+    members: dict[tuple[bool, float], list[nn.Parameter]] = {}
     for parameter in parameters:
-        groups.setdefault((kernel_lr is not None and is_kernel(parameter), scale(parameter)), []).append(parameter)
-    return [
-        {
-            "params": group,
-            "lr": factor * (kernel_lr or 0),
-            "momentum": MOMENTUM,
-            "scale": factor,
-            "setting": "kernel_lr",
-        }
-        if are_kernels
-        else {"params": group, "lr": factor * lr, "scale": factor, "setting": "lr"}
-        for (are_kernels, factor), group in sorted(groups.items(), key=lambda item: item[0])
-    ]
+        members.setdefault((kernel_lr is not None and is_kernel(parameter), scale(parameter)), []).append(parameter)
+    groups = []
+    for are_kernels, factor in sorted(members):
+        group = {"params": members[are_kernels, factor], "lr": factor * lr, "scale": factor, "setting": "lr"}
+        if are_kernels:
+            group |= {"lr": factor * (kernel_lr or 0), "momentum": MOMENTUM, "setting": "kernel_lr"}
+        groups.append(group)
+    return groups

@@ -161,11 +161,10 @@ def measure(
     """Measure one video. Without an anchor, it takes the middle one of the frames that aren't blank."""
     with tempfile.TemporaryDirectory(prefix="tempcons-metrics-", ignore_cleanup_errors=True) as scratch:
         cache = Cache(Path(scratch))
-        frames = _read_frames(arguments.videos[index], cache) if arguments.videos else None
+        name = arguments.videos[index]
+        frames = _read_frames(name, cache)
         direct = _read_frames(arguments.reference[index], cache) if arguments.reference else None
         source = _read_frames(arguments.input[index], cache) if arguments.input else None
-        assert frames is not None
-        name = arguments.videos[index]
         if direct is not None:
             check_same_clip(frames, direct, name, f"its reference {arguments.reference[index]}")
         if source is not None:

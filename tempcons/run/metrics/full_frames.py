@@ -89,10 +89,17 @@ class FaceMetrics:
 
 
 def compare_faces(videos: Mapping[str, FaceMetrics]) -> dict[str, Metrics]:
-    """Return the metrics of watched videos on their common pairs, and :func:`relative_to_source`."""
+    """Return the metrics of watched videos on their common pairs, with the ``DETAIL`` relative to the source's.
+
+    If a video's face is a single colour, all its metrics are None, because it would have the lowest possible error.
+    """
     blank = [name for name, video in videos.items() if not video.compute()["sharpness"]]
-    rows = {name: video.rows for name, video in videos.items()}
-    return relative_to_source(common_means(rows, MEASURED, controls=blank))
+    means = common_means({name: video.rows for name, video in videos.items()}, MEASURED, controls=blank)
+    relative = {}
+    for name, metrics in means.items():
+        valid = metrics if metrics["sharpness"] else dict.fromkeys(metrics)
+        relative[name] = valid | {key: safe_ratio(valid[key], means["source"][key]) for key in DETAIL}
+    return relative
 
 
 def face_box(quad: np.ndarray, size: tuple[int, int]) -> Box | None:
@@ -107,16 +114,3 @@ def face_box(quad: np.ndarray, size: tuple[int, int]) -> Box | None:
     left, right = np.clip([low[0], high[0]], 0, size[1]).round().astype(int).tolist()
     top, bottom = np.clip([low[1], high[1]], 0, size[0]).round().astype(int).tolist()
     return (slice(top, bottom), slice(left, right)) if min(right - left, bottom - top) >= side / 2 else None
-
-
-def relative_to_source(videos: Mapping[str, Metrics]) -> dict[str, Metrics]:
-    """Make each video's ``sharpness`` and ``coarse_detail`` relative to the source's.
-
-    If the face is a single colour, all its metrics become None, because it would have the lowest possible error.
-    """
-    source = videos["source"]
-    relative = {}
-    for name, metrics in videos.items():
-        valid = metrics if metrics["sharpness"] else dict.fromkeys(metrics)
-        relative[name] = valid | {key: safe_ratio(valid[key], source[key]) for key in DETAIL}
-    return relative

@@ -5,14 +5,12 @@ across a cut are skipped. Face embeddings are never stored.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import replace
 
 import torch
 import torch.nn.functional as F
 from torch import Tensor
 
 from tempcons.base.frames import Frames
-from tempcons.consistency.metrics.evaluate import VideoMetrics
 from tempcons.consistency.metrics.ewarp import safe_ratio
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.fetch import fetch_packaged
@@ -48,19 +46,6 @@ def load_face_network(device: torch.device) -> FaceNetwork:
     # The embedding doesn't need the classifier of VGGFace2's people.
     network.load_state_dict({name: tensor for name, tensor in state.items() if not name.startswith("logits.")})
     return network.requires_grad_(False).eval().to(device)
-
-
-def with_identity(
-    metrics: Mapping[str, VideoMetrics],
-    videos: Mapping[str, Frames],
-    source: Frames,
-    scenes: Sequence[range],
-    network: FaceNetwork,
-    device: torch.device,
-) -> dict[str, VideoMetrics]:
-    """Return the metrics of aligned videos with their :func:`identity_scores` added."""
-    scores = identity_scores({name: videos[name] for name in metrics}, source, scenes, network, device)
-    return {name: replace(video, summary=video.summary | scores[name]) for name, video in metrics.items()}
 
 
 def identity_scores(

@@ -8,8 +8,6 @@
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
-from pathlib import Path
 
 import cv2
 import numpy as np
@@ -18,7 +16,7 @@ from tempcons.base.arrays import luma
 from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.threads import in_threads
-from tempcons.consistency.metrics.evaluate import Value, VideoMetrics
+from tempcons.consistency.metrics.evaluate import Value
 from tempcons.consistency.metrics.ewarp import safe_ratio
 from tempcons.faces import mesh
 from tempcons.faces.crop import crop_face
@@ -53,26 +51,12 @@ class AlignedCrops:
         return Frames(np.stack(self.crops))
 
 
-def with_kept_motion(
-    metrics: Mapping[str, VideoMetrics],
-    videos: Mapping[str, Frames],
-    geometry: Geometry,
-    pairs: Sequence[tuple[int, int]],
-    source: Frames,
-    cache: Cache,
-) -> dict[str, VideoMetrics]:
-    """Add :func:`kept_motion` to each video's metrics. Cached."""
-    measurable = {name: videos[name] for name in metrics if not metrics[name].problem}
-
-    def make(_: Path) -> dict[str, dict[str, Value]]:
-        return kept_motion(measurable, source, geometry, pairs)
-
-    depends = {"kept_motion": measurable, "source": source, "geometry": geometry, "pairs": pairs}
-    values = cache.info(cache.get("metrics", depends, make))
-    return {
-        name: replace(row, summary=row.summary | values.get(name, dict.fromkeys(KEPT_MOTION)))
-        for name, row in metrics.items()
-    }
+def cached_kept_motion(
+    videos: Mapping[str, Frames], source: Frames, geometry: Geometry, pairs: Sequence[tuple[int, int]], cache: Cache
+) -> dict[str, dict[str, Value]]:
+    """Return :func:`kept_motion`, from the cache if it is there."""
+    depends = {"kept_motion": videos, "source": source, "geometry": geometry, "pairs": pairs}
+    return cache.info(cache.get("metrics", depends, lambda _: kept_motion(videos, source, geometry, pairs)))
 
 
 def kept_motion(

@@ -90,12 +90,6 @@ class Run:
         return {path.stem: metrics for path, metrics in self.full.items()}
 
     @property
-    def result(self) -> dict[str, float]:
-        """Metrics of the result, without those that couldn't be measured."""
-        last = self.summaries[list(self.videos)[-1]]
-        return {name: value for name, value in last.items() if isinstance(value, float)}
-
-    @property
     def logged(self) -> dict[str, float]:
         """The result's metrics under their names, and every video's as ``VIDEO/METRIC``, for a dashboard.
 

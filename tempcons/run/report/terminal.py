@@ -12,7 +12,7 @@ def print_metrics(run: Run) -> None:
     """Print a run's summary, or its whole table if the user asked for more rows or columns."""
     rows = run.summaries
     has_extras = rows.keys() - ROWS or rows["direct"].keys() & IDENTITY
-    if has_extras or "lpips" not in run.result:
+    if has_extras or rows[list(run.videos)[-1]].get("lpips") is None:
         print_table(run.title, rows, columns_of(rows), baseline="direct")
         for note in describe_left_out(rows):
             print(f"{note}.")

@@ -22,8 +22,8 @@ from tempcons.run.baselines.controls import controls
 from tempcons.run.config import Config
 from tempcons.run.metrics.drift import generator_drift
 from tempcons.run.metrics.full_frames import Metrics
-from tempcons.run.metrics.identity import with_identity
-from tempcons.run.metrics.kept_motion import with_kept_motion
+from tempcons.run.metrics.identity import identity_scores
+from tempcons.run.metrics.kept_motion import KEPT_MOTION, cached_kept_motion
 from tempcons.run.person import Person, PhaseResults, without_phases
 from tempcons.run.report.full_frames import compare_composited, compared_range
 from tempcons.run.report.outcome import report_of
@@ -95,21 +95,25 @@ def measure_references(
     evaluator = phases.measurements.evaluator
     source = edited.aligned
     if config.renders_every_frame and len(whole.frame_ids) == len(person.geometry):  # not on reference frames
-        metrics = with_kept_motion(metrics, outcome.videos, geometry, evaluator.neighbours, source, context.cache)
+        measurable = {name: outcome.videos[name] for name in metrics if not metrics[name].problem}
+        kept = cached_kept_motion(measurable, source, geometry, evaluator.neighbours, context.cache)
+        for name in metrics:
+            metrics[name].summary.update(kept.get(name, dict.fromkeys(KEPT_MOTION)))
     if "phase2" in phases.results:
         drift = generator_drift(edited, phases.results["phase2"], context)
         for name in phases.results.keys() - {"phase1"}:
             metrics[name].summary["drift"] = drift
     if job.face_network is not None:
-        device = context.family.device
-        metrics = with_identity(metrics, outcome.videos, source, edited.scenes, job.face_network, device)
+        identity = identity_scores(outcome.videos, source, edited.scenes, job.face_network, context.family.device)
+        for name in metrics:
+            metrics[name].summary.update(identity[name])
     if evaluator.gaps:  # a sample is no video to watch
         log.info("metrics: of a sample of %d frames; metrics=all measures all, and writes phase1.mp4", len(indices))
         metrics = {name: row.on_frames(whole.frame_ids.tolist()) for name, row in metrics.items()}
         videos = {name: stage.frames for name, stage in outcome.stages.items() if name != "phase1"}
         return replace(outcome, measured=metrics), whole, videos
     videos = baselines | {name: outcome.videos[name] for name in outcome.stages}
-    return replace(outcome, measured=metrics), edited, videos
+    return outcome, edited, videos
 
 
 def evaluate_composited(shown: EditedCrops, edits: Sequence[PersonResult], job: Job) -> dict[Path, Metrics]:

@@ -6,7 +6,7 @@ import pytest
 import torch
 from torch import Tensor
 
-from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, e_warp, known_mean, mean_motion
+from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, e_warp, known_mean
 
 
 def still(batch: int = 1) -> tuple[Tensor, Tensor]:
@@ -62,11 +62,14 @@ def test_pairs_without_a_visible_pixel_are_left_out():
 
 
 def test_motion_counts_only_visible_pixels():
-    flow, mask = still()
-    flow[:, 0, :2], flow[:, 1, :2] = 3, 4
-    assert mean_motion(flow, mask).item() == 2.5
-    mask[:, :, 2:] = 0
-    assert mean_motion(flow, mask).item() == 5
+    forward, _ = still()
+    forward[:, 0] = 2
+    backward = -forward
+    assert OwnFlow(noise(1), noise(1), forward, backward).motion_px.item() == 2
+    forward[:, 0, :2] = 1  # the backward flow contradicts these rows
+    assert OwnFlow(noise(1), noise(1), forward, backward).motion_px.item() == 2
+    backward[:, 0, :2] = -1
+    assert 1 < OwnFlow(noise(1), noise(1), forward, backward).motion_px.item() < 2
 
 
 def test_bad_input_is_refused():

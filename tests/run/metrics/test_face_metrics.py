@@ -5,7 +5,7 @@ import numpy as np
 import pytest
 
 from tempcons.networks.flow import DISFlow
-from tempcons.run.metrics.full_frames import FaceMetrics, face_box, relative_to_source
+from tempcons.run.metrics.full_frames import FaceMetrics, compare_faces, face_box
 
 QUAD = np.array([[10, 10], [10, 50], [50, 50], [50, 10]], float)
 BOX = face_box(QUAD, (60, 90))
@@ -18,10 +18,14 @@ def frames() -> np.ndarray:
     return np.repeat(still[None], FRAMES, axis=0)
 
 
-def measure(video: np.ndarray, cuts: tuple[int, ...] = (), without_face: tuple[int, ...] = ()) -> dict:
+def watched(video: np.ndarray, cuts: tuple[int, ...] = (), without_face: tuple[int, ...] = ()) -> FaceMetrics:
     metrics = FaceMetrics([None if t in without_face else BOX for t in range(FRAMES)], DISFlow(), cuts)
     assert np.array_equal(np.stack(list(metrics.watch(video))), video), "frames pass by unchanged"
-    return metrics.compute()
+    return metrics
+
+
+def measure(video: np.ndarray, **options) -> dict:
+    return watched(video, **options).compute()
 
 
 def test_box_is_the_middle_of_the_crop():
@@ -44,7 +48,7 @@ def test_blur_and_flicker_are_compared_with_the_source():
     flickering = source + 8 * (np.arange(FRAMES, dtype=np.uint8) % 2)[:, None, None, None]
     black = 0 * source
     videos = {"source": source, "direct": flickering, "result": blurred, "black": black}
-    scores = relative_to_source({name: measure(video) for name, video in videos.items()})
+    scores = compare_faces({name: watched(video) for name, video in videos.items()})
     assert scores["source"]["sharpness"] == 1
     assert scores["direct"]["e_warp"] > 10 * scores["source"]["e_warp"]
     assert scores["direct"]["sharpness"] == pytest.approx(1, abs=0.1)

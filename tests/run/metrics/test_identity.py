@@ -12,12 +12,11 @@ from torch import Tensor
 
 from tempcons.base.cache import hash_file
 from tempcons.base.frames import Frames
-from tempcons.consistency.metrics.evaluate import VideoMetrics
 from tempcons.errors import WeightsError
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.settings import FACE_RECOGNITION
 from tempcons.run.metrics.columns import columns_of
-from tempcons.run.metrics.identity import embed, is_downloaded, load_face_network, similarities, with_identity
+from tempcons.run.metrics.identity import embed, identity_scores, is_downloaded, load_face_network, similarities
 
 pytestmark = pytest.mark.slow
 
@@ -51,12 +50,11 @@ def test_neighbours_and_all_pairs_are_compared_within_their_scenes():
 
 def test_identity_as_stable_as_the_source_scores_1():
     videos = {"direct": faces(RED, GREEN, RED), "result": faces(GREEN, GREEN, GREEN)}
-    metrics = {name: VideoMetrics({"e_warp": 0.1}, []) for name in videos}
-    scored = with_identity(metrics, videos, faces(RED, RED, RED), [range(3)], colours, CPU)
-    assert scored["result"].summary == pytest.approx({"e_warp": 0.1, "tl_id": 1, "tg_id": 1})
-    assert scored["direct"].summary == pytest.approx({"e_warp": 0.1, "tl_id": 0, "tg_id": 1 / 3}, abs=1e-6)
-    assert columns_of({"a": scored["direct"].summary})[-2:] == ["tl_id", "tg_id"]
-    assert "tl_id" not in columns_of({"a": metrics["direct"].summary})
+    scores = identity_scores(videos, faces(RED, RED, RED), [range(3)], colours, CPU)
+    assert scores["result"] == pytest.approx({"tl_id": 1, "tg_id": 1})
+    assert scores["direct"] == pytest.approx({"tl_id": 0, "tg_id": 1 / 3}, abs=1e-6)
+    assert columns_of(scores)[-2:] == ["tl_id", "tg_id"]
+    assert "tl_id" not in columns_of({"direct": {"e_warp": 0.1}})
 
 
 @pytest.fixture
