@@ -3,7 +3,7 @@
 #   python -m experiments.paper.clips
 #   python train.py -m experiment=twenty_people hydra/launcher=joblib
 #   tempcons sweep table outputs/sweeps/twenty_people --methods
-# The first command downloads the clips into data/people.
+# The first command downloads the clips into data/people. twenty_people_paper.yaml adds the paper's whole pipeline.
 # Their files in conf/clip/people were written before any result, by two rules:
 # - The clips take the paper's ten edits in turn, both in alphabetical order.
 # - The 32 frames surround the first blink within the first 100 frames, or else the middle of those frames.

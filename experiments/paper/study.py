@@ -1,30 +1,36 @@
-"""The study of twenty people. It is one sweep, whose own comparison of the methods is formatted for the manual."""
+"""The study of twenty people. Each clip is a job of its own, so a measurement resumes at the next clip."""
 
 from collections.abc import Iterator, Mapping
+from functools import partial
 from pathlib import Path
 
 import pandas as pd
 
-from experiments.folders import ROOT, find_clip
 from experiments.paper.jobs import SWEEPS
 from experiments.paper.tables import spread
-from experiments.table import QUIET, Command, Job, Options, Row, Table, markdown
+from experiments.table import Command, Job, Options, Row, Table, markdown
+from tempcons.api import compose
 from tempcons.base.settings.folders import CONF
-from tempcons.consistency.stage_names import MOVED, WARP
+from tempcons.consistency.stage_names import FROZEN, MOVED, SOURCE, WARP
 from tempcons.run.sweep.methods import METRICS, MethodComparison, compare_methods
 from tempcons.run.sweep.results import METRIC_COLUMNS, MOTION_STEP, RECONSTRUCTION, metrics_of
 from tempcons.run.sweep.rivals import ERRORS, format_wins
 from tempcons.run.sweep.study import read_study
 from tempcons.run.sweep.tables import methods_table
 
-NAME = "twenty_people"
-FOLDER = "people"  # of its files in conf/clip, and of its clips in data
-SETTINGS = "-m", f"experiment={NAME}", "hydra/launcher=joblib"
-CLIPS = ROOT / "data" / FOLDER
+NAME = "twenty_people"  # of the experiment with our inversion, and of the sweep
+OF_PAPER = "twenty_people_paper"  # the experiment with the paper's whole pipeline
+FOLDER = "people"  # of the clips' files in conf/clip
+COMMAND = f"make figures CLIPS=data/{FOLDER} TABLES={NAME}"
 KEYS = ["clip", "residual_motion", "method", MOTION_STEP]
+# The names that the stages of the paper's pipeline have in the raw file.
+PAPER_STAGES = {"direct": "paper_direct", "phase2": "paper_pipeline"}
 HEADINGS = {"e_warp": "E_warp", "e_warp_2": "E_warp, Farneback", "e_warp_lai2018": "E_lai", "e_long": "E_long"}
-HEADINGS |= {"lpips": "LPIPS", "sharpness": "sharpness", "followed": "followed", "blinks": "blinks"}
+HEADINGS |= {"lpips": "LPIPS", "sharpness": "sharpness", "followed": "followed", "lip_motion": "lips"}
+HEADINGS |= {"blinks": "blinks"}
 OTHERS = {
+    FROZEN: "frozen face",
+    "damped": "damped",
     "smoothed_codes": "smoothed codes",
     "flow_warped_mean": "mean along the flow",
     "dvp": "Deep Video Prior",
@@ -33,33 +39,42 @@ OTHERS = {
 WITH_MOTION = {WARP: "direct edit", **OTHERS, MOVED: "**tempcons**"}
 WITHOUT_MOTION = {"direct": "direct edit", **OTHERS, "phase1": "our phase 1", "phase2": "**our phases**"}
 IN_README = {
-    WARP: "the edit, not steadied",
+    SOURCE: "the source",
+    "paper_direct": "the paper's inversion, not steadied",
+    "paper_pipeline": "the paper's pipeline",
+    "direct": "our inversion, not steadied",
+    FROZEN: "a frozen face",
     "smoothed_codes": "latent codes smoothed over time",
     "dvp": "Deep Video Prior",
     "recipe_paper": "the paper's recipe",
-    MOVED: "**tempcons**",
+    "phase2": "**tempcons**",
 }
+README_METRICS = ["e_warp", "e_warp_lai2018", "e_long", "sharpness", "followed", "lip_motion", "blinks"]
+ERROR_UNIT = 1e-4
 
 
 def study_jobs(options: Options) -> Iterator[Job]:
-    """The whole study as one job, which gets all cores."""
-
-    def commands(folder: Path) -> list[Command]:
-        for path in (CONF / "clip" / FOLDER).glob("*.yaml"):
-            find_clip(CLIPS, path.stem)  # a missing clip is reported before hours of work
-        return [["train.py", *SETTINGS, *options.folders(folder), *QUIET]]
-
-    yield Job(NAME, commands, lambda folder: study_rows(folder / SWEEPS / NAME), is_timed=True)
+    """Both experiments on each clip."""
+    for path in sorted((CONF / "clip" / FOLDER).glob("*.yaml")):
+        yield Job(path.stem, partial(clip_commands, options, path.stem), partial(clip_rows, path.stem))
 
 
-def study_rows(sweep: Path) -> list[Row]:
-    """Return the rows of ``tempcons sweep table --methods --format csv``, with each clip's edit."""
-    study = read_study(sweep)
-    metrics = metrics_of(study)
-    table = methods_table(study.jobs, metrics)
-    table["clip"] = table["clip"].str.removeprefix(f"{FOLDER}/")
-    table["edit"] = table.job.map(metrics.groupby("job").edit.first())
-    return table[["edit", *KEYS, *METRICS, *RECONSTRUCTION]].to_dict("records")
+def clip_commands(options: Options, clip: str, folder: Path) -> list[Command]:
+    """Return the sweeps of one clip. They share a folder, so their tables have the same pairs of frames."""
+    return [options.run(clip, folder, "-m", f"experiment={name}", f"clip={FOLDER}/{clip}") for name in (NAME, OF_PAPER)]
+
+
+def clip_rows(clip: str, folder: Path) -> list[Row]:
+    """Return a row for each method of a clip. ``is_default`` marks the jobs that agree with a user's motion step."""
+    study = read_study(folder / SWEEPS / NAME)
+    table = methods_table(study.jobs, metrics_of(study))
+    default = compose(f"experiment={NAME}", f"clip={FOLDER}/{clip}")
+    table = table.assign(clip=clip, edit=default.edit.name, residual_motion=table.residual_motion.str.lower() == "true")
+    ours = table[table.experiment == NAME]
+    ours = ours.assign(is_default=ours.residual_motion == default.expected_plan.recipe.residual_motion)
+    papers = table[(table.experiment == OF_PAPER) & table.method.isin(PAPER_STAGES)]
+    papers = papers.assign(is_default=True, method=papers.method.map(PAPER_STAGES))
+    return pd.concat([ours, papers])[["edit", *KEYS, "is_default", *METRICS, *RECONSTRUCTION]].to_dict("records")
 
 
 def comparison_of(rows: pd.DataFrame, has_motion_step: bool) -> MethodComparison:
@@ -78,35 +93,57 @@ def mean_cell(comparison: MethodComparison, method: str, metric: str) -> str:
 
 
 def means(comparison: MethodComparison, titles: Mapping[str, str], metrics: list[str]) -> dict[str, Row]:
-    """Return the cells of some methods by their titles."""
+    """Return the cells of those of some methods that all clips have, by their titles."""
     return {
         title: {HEADINGS[metric]: mean_cell(comparison, method, metric) for metric in metrics}
         for method, title in titles.items()
+        if method in comparison.methods
     }
+
+
+def measured(rows: pd.DataFrame, metrics: list[str]) -> list[str]:
+    """Return those of some metrics that the raw rows have."""
+    return [metric for metric in metrics if metric in rows]
 
 
 def study_tables(rows: pd.DataFrame) -> str:
     """Format the means with the motion step, on how many clips we are better, and the means without that step."""
     moved = comparison_of(rows, has_motion_step=True)
+    metrics = measured(rows, list(HEADINGS))
     wins = {
-        title: {heading: format_wins(moved.wins(MOVED, method, metric)) for metric, heading in HEADINGS.items()}
+        title: {HEADINGS[metric]: format_wins(moved.wins(MOVED, method, metric)) for metric in metrics}
         for method, title in WITH_MOTION.items()
-        if method != MOVED
+        if method != MOVED and method in moved.methods
     }
     unmoved = comparison_of(rows, has_motion_step=False)
+    of_unmoved = measured(rows, ["e_warp", "e_long", "lpips", "followed", "lip_motion"])
     tables = [
-        markdown("with the motion step", means(moved, WITH_MOTION, list(HEADINGS))),
+        markdown("with the motion step", means(moved, WITH_MOTION, metrics)),
         markdown("clips on which tempcons is better", wins),
-        markdown("without the motion step", means(unmoved, WITHOUT_MOTION, ["e_warp", "e_long", "lpips", "followed"])),
+        markdown("without the motion step", means(unmoved, WITHOUT_MOTION, of_unmoved)),
     ]
     return "\n\n".join(tables)
 
 
 def headline(rows: pd.DataFrame) -> str:
-    """Format README's table."""
-    moved = comparison_of(rows, has_motion_step=True)
-    cells = means(moved, IN_README, ["e_warp", "e_long", "lpips", "sharpness", "blinks"])
-    return markdown(f"{rows['clip'].nunique()} people", cells)
+    """Format README's table: each method's medians over the clips, with the motion step where a user would get it.
+
+    The errors are absolute, because the two pipelines start from different direct edits.
+    """
+    count = rows["clip"].nunique()
+    is_final = (rows[MOTION_STEP] == rows.residual_motion) | (rows.method == SOURCE)
+    rows = rows[rows.is_default & is_final].replace({"method": {WARP: "direct", MOVED: "phase2"}})
+    cells = {}
+    for method, title in IN_README.items():
+        values = rows.loc[rows.method == method, measured(rows, README_METRICS)]
+        if len(values) < count:  # a median of fewer clips couldn't be compared
+            continue
+        medians = values.median()
+        medians[medians.index.isin(ERRORS)] /= ERROR_UNIT
+        if method == SOURCE:  # its sharpness is relative to an edit's
+            medians = medians.drop("sharpness")
+        cells[title] = medians.reindex(values.columns).rename(HEADINGS).to_dict()
+    return markdown(f"median of {count} people", cells)
 
 
-TABLE = Table(NAME, study_jobs, study_tables, f"python train.py {' '.join(SETTINGS)}")
+TABLE = Table(NAME, study_jobs, study_tables, COMMAND)

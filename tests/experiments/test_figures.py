@@ -22,6 +22,7 @@ from experiments.table import Job, Options, Table, markdown
 from tempcons.api import compose
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import expand_jobs
+from tempcons.editing.inversion.methods import inversion_name
 from tempcons.errors import InputError
 
 pytestmark = pytest.mark.slow
@@ -168,12 +169,44 @@ def test_the_studys_clips_take_the_papers_ten_edits_in_turn_with_one_anchor_and_
         assert config.metrics.same_motion_step
 
 
-def test_the_headline_compares_with_the_warped_direct_edit_and_weights_all_clips_equally():
-    methods = ["direct", *study.IN_README]
-    errors = {"calm": [9, 1, 0.9, 0.9, 0.9, 0.9], "flickering": [9, 10, 4, 4, 4, 5]}
-    rows = pd.concat(pd.DataFrame({"clip": clip, "method": methods, "e_warp": errors[clip]}) for clip in errors)
-    rows = rows.assign(residual_motion=True, has_motion_step=rows.method != "direct")
-    assert study.headline(rows).splitlines()[-1].startswith("| **tempcons** | -30 ± 28 % |")
+def test_the_papers_pipeline_runs_on_the_studys_crops_with_its_own_inversion_and_nothing_of_ours(tmp_path):
+    (tmp_path / "lively.mp4").touch()
+    [job] = (job for job in study.TABLE.jobs(Options(tmp_path, tmp_path)) if job.name == "lively")
+    ours, papers = (compose(*settings) for _, _, *settings in job.commands(tmp_path))
+    assert (papers.clip, papers.align, papers.edit, papers.sweep) == (ours.clip, ours.align, ours.edit, ours.sweep)
+    assert papers.recipe == ours.compare
+    assert [inversion_name(config.inversion) for config in (ours, papers)] == ["joint", "encoder"]
+    assert not papers.is_compared
+
+
+def rows_of_clip(clip, default_has_step, errors, moved_errors):
+    """The raw rows of a clip in the study, given each method's E_warp in 1e-4 without and with the motion step."""
+    rows = [(False, method, False, error) for method, error in errors.items()]
+    rows += [(True, method, False, errors[method]) for method in ("source_alone", "direct", "phase2")]
+    rows += [(True, method, True, error) for method, error in moved_errors.items()]
+    rows = pd.DataFrame(rows, columns=["residual_motion", "method", "has_motion_step", "e_warp"])
+    is_default = (rows.residual_motion == default_has_step) | (rows.method == "paper_pipeline")
+    return rows.assign(clip=clip, e_warp=1e-4 * rows.e_warp, sharpness=0.5, is_default=is_default)
+
+
+def test_the_headline_has_absolute_errors_of_what_a_user_gets_and_no_method_that_a_clip_lacks():
+    errors = {"source_alone": 1, "direct": 4, "phase2": 2, "frozen": 0, "paper_pipeline": 7}
+    style = rows_of_clip("style", False, errors | {"dvp": 1}, {"warp_alone": 50, "moved": 50, "frozen": 50})
+    of_codes = rows_of_clip("of_codes", True, errors, {"warp_alone": 6, "moved": 3, "frozen": 1})
+    assert study.headline(pd.concat([style, of_codes])).splitlines()[2:] == [
+        "| the source | 1.00 | - |",
+        "| the paper's pipeline | 7.00 | 0.50 |",
+        "| our inversion, not steadied | 5.00 | 0.50 |",
+        "| a frozen face | 0.50 | 0.50 |",
+        "| **tempcons** | 2.50 | 0.50 |",
+    ]
+
+
+def test_the_studys_changes_start_at_the_warped_direct_edit_and_weight_all_clips_equally():
+    errors = {"source_alone": 1, "direct": 9, "phase2": 2}
+    calm = rows_of_clip("calm", True, errors, {"warp_alone": 1, "moved": 0.9})
+    flickering = rows_of_clip("flickering", True, errors, {"warp_alone": 10, "moved": 5})
+    assert "| **tempcons** | -30 ± 28 % | 0.50 ± 0.00 |" in study.study_tables(pd.concat([calm, flickering]))
 
 
 def test_each_seed_has_its_own_direct_edit_which_all_its_jobs_must_share():
