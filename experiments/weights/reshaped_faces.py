@@ -71,7 +71,8 @@ def _reshaped(points: np.ndarray, proportions: Proportions) -> np.ndarray:
     face[NOSE, 1] += (proportions.bridge - 1) * face[NOSE, 1].mean()
     for eye in mesh.LEFT_EYE, mesh.RIGHT_EYE:
         # An eye grows outwards from a point near its inner corner, or it would pinch the nose.
-        inner = face[eye][np.abs(face[eye, 0]).argmin()]
+        innermost = np.abs(face[eye, 0]).argmin()
+        inner = face[eye][innermost]
         face[eye] += np.subtract(proportions.eyes, 1) * (face[eye] - (inner + face[eye].mean(0)) / 2)
     return origin + face @ axes
 

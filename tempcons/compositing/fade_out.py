@@ -33,7 +33,8 @@ class FadeOut:
         is_near = nearness > 0
         if not is_near.any():
             return None
-        masks = part_masks(geometry.in_crop(index, MASK_PX), MASK_PX, REACH)[self.parts[is_near]]
+        parts = self.parts[is_near]
+        masks = part_masks(geometry.in_crop(index, MASK_PX), MASK_PX, REACH)[parts]
         return (masks * nearness[is_near, None, None]).max(0).astype(np.float32)
 
     def applied(self, blend: Blend, geometry: Geometry, index: int) -> Blend:

@@ -140,7 +140,8 @@ def crop_face(
     high = np.ceil(quad.max(0)).astype(int) + border
     first = np.maximum(low, 0)
     last = np.minimum(high, frame.shape[1::-1])
-    region = frame[first[1] : last[1], first[0] : last[0]].astype(np.float32)
+    columns, rows = map(slice, first, last, strict=True)
+    region = frame[rows, columns].astype(np.float32)
     quad = quad - first
     image = sample(region, quad, size)
     overhang = np.stack([first - low, high - last])

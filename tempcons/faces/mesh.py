@@ -95,7 +95,8 @@ def opening(points: np.ndarray, contour: np.ndarray) -> np.ndarray:
 
 def expression(points: np.ndarray) -> np.ndarray:
     """Return the mouth's opening and width (..., 2) for meshes (..., 468, 3); a difference of 1 is clearly visible."""
-    corners = points[..., OUTER_LIPS[0], :] - points[..., OUTER_LIPS[10], :]
+    left, right = OUTER_LIPS[[0, 10]]
+    corners = points[..., left, :] - points[..., right, :]
     eyes = points[..., EYE_CORNERS[0], :] - points[..., EYE_CORNERS[1], :]
     width = np.linalg.norm(corners, axis=-1) / np.linalg.norm(eyes, axis=-1)
     return np.stack([opening(points, INNER_LIPS) / 0.1, width / 0.1], axis=-1)

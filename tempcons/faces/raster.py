@@ -80,7 +80,8 @@ def fragments(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) 
     is_front = (xs[1] - xs[0]) * (ys[2] - ys[0]) > (ys[1] - ys[0]) * (xs[2] - xs[0])
     order = np.flatnonzero(is_front & (ys.max(0) > 0) & (ys.min(0) < size[0]))
     if points.shape[1] == 3:
-        order = order[np.argsort(-points[:, 2].take(triangles.T[:, order]).sum(0))]
+        depths = points[:, 2].take(triangles.T[:, order]).sum(0)
+        order = order[np.argsort(-depths)]
     corners = np.argsort(ys[:, order], axis=0) * len(triangles) + order  # from the top down
     x = xs.take(corners)
     y = ys.take(corners)

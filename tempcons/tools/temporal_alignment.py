@@ -141,7 +141,8 @@ def _similarity(alignment: Alignment, edited: np.ndarray, original: np.ndarray) 
     """Return the mean similarity of the signatures that an alignment pairs; 0 if it pairs none."""
     nearest = np.rint(alignment.positions).astype(np.int64)
     inside = (nearest >= 0) & (nearest < len(original))
-    return float((original[nearest[inside]] * edited[inside]).sum(1).mean()) if inside.any() else 0.0
+    paired = nearest[inside]
+    return float((original[paired] * edited[inside]).sum(1).mean()) if inside.any() else 0.0
 
 
 def times_at(original: Clip, positions: np.ndarray) -> np.ndarray:
@@ -213,6 +214,6 @@ def _best_path(mismatch: Mismatch, line: np.ndarray, offset: int) -> tuple[float
         return np.minimum(costs, costs[best] + JUMP_COST) + row, came_from
 
     start_costs = np.abs(shifts) * COST_NOISE  # breaks the tie in a static video
-    path = shifts[viterbi(start_costs, len(line), advance)[1:]]
+    path = shifts[viterbi(start_costs, len(line), advance)][1:]
     cost = sum(mismatch.row(t, index, index + 1)[0] for t, index in enumerate(positions + path))
     return float(cost + JUMP_COST * np.count_nonzero(np.diff(path))) / len(line), Alignment(line + path[0], line + path)

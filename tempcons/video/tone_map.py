@@ -57,7 +57,7 @@ def to_signal(pixels: np.ndarray, colour: Colour) -> np.ndarray:
         original = np.linspace(0, PEAK / REFERENCE_WHITE, 4096)
         gains = 1 / _highlight_gain(np.interp(levels, original * _highlight_gain(original), original))
         brightest: np.ndarray = np.maximum.reduce(cv2.split(pixels))
-        light *= gains.astype(np.float32)[brightest[..., None]]
+        light *= gains.astype(np.float32)[brightest][..., None]
     from_bt709 = np.linalg.inv(TO_BT709.get(colour.primaries, BT2020_TO_BT709))
     light = np.asarray(cv2.transform(light, from_bt709), np.float32).clip(0, None)
     if not colour.is_hdr:

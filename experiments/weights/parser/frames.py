@@ -111,7 +111,8 @@ def _label(
     hands, objects, headwear = map(in_boxes, ("hands", "objects", "headwear"))
     for hand in [] if hands.any() else find_hands(pixels):
         skeleton = hand_mask(hand, len(pixels), finger_width(hand)) * cv2.dilate(silhouette(hand, shape), disc(41))
-        if not skeleton[tuple(between_eyes[0, ::-1].astype(int))]:  # else the face was taken for a hand
+        column, row = between_eyes[0].astype(int)
+        if not skeleton[row, column]:  # else the face was taken for a hand
             hands = np.maximum(hands, teacher.refine(skeleton, between_eyes))
     occluder = np.maximum(hands, objects)
     free = (1 - occluder) * (1 - headwear)

@@ -152,7 +152,8 @@ def add_occluders(sample: Sample, sources: Sources, random: Generator) -> None:
     skin = sample.skin
     unit = load_template().pose_of(sample.points).scale
     for _ in range(random.choice([0, 0, 0, 1, 1, 1, 1, 2])):
-        position = points[random.choice(mesh.OUTLINE[5:-5] if random.random() < 0.6 else mesh.POINTS), :2]
+        candidates = mesh.OUTLINE[5:-5] if random.random() < 0.6 else mesh.POINTS
+        position = points[random.choice(candidates), :2]
         kind = random.choice(8 * ["hand"] + 7 * ["object"] + ["blob", "blob", "slab", "stick", "mask", "hat", "scarf"])
         if kind in sources.cutouts:
             if kind == "object" and random.random() < 0.6:  # a microphone stands before neck and hair
@@ -161,7 +162,8 @@ def add_occluders(sample: Sample, sources: Sources, random: Generator) -> None:
             image, mask = place_cutout(
                 random, cutout, position, unit * random.uniform(0.9, 2.5 if kind == "hand" else 1.8)
             )
-            mean = cutout[cutout[..., 3] > 0.5, :3].mean(0) + 1e-3
+            is_opaque = cutout[..., 3] > 0.5
+            mean = cutout[is_opaque, :3].mean(0) + 1e-3
             colour = skin if kind == "hand" else mean if random.random() < 0.45 else random.uniform(0.03, 0.15)
             colour = colour * np.exp(random.normal(0, 0.15) + random.normal(0, 0.03, 3))
             image = (image / mean) ** random.uniform(0.5, 1.1) * colour

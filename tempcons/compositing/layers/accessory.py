@@ -231,6 +231,6 @@ class OcclusionMaps:
         """Return the visibility (N,) in [0, 1] of points (N, 3), given both in frame pixels and in head coordinates."""
         x, y = np.rint(self.view.local(points)[:, :2]).astype(int).clip(0, np.array(self.skin.shape[::-1]) - 1).T
         hair, over_face, occluder = self.occluders[y, x].T
-        under_hair = hair * self.covered_ears[(in_head[:, 0] > 0).astype(int)]
+        under_hair = hair * self.covered_ears.take(in_head[:, 0] > 0)
         hair = over_face + ramp(in_head[:, 2], (-0.1, 0.2)) * (under_hair - over_face)
         return (1 - ramp((points[:, 2] - self.depth[y, x]) / self.scale, DEPTH_TOLERANCE)) * (1 - hair) * (1 - occluder)

@@ -177,7 +177,8 @@ class Surface(Layer):
         changes = (np.maximum(-self.darken, self.brighten).max(2) > NEGLIGIBLE).view(np.uint8)
         triangles = load_template().triangles
         touched = chart_raster().index[cv2.dilate(changes, disc(9)) > 0]
-        return np.unique(triangles[np.unique(touched[touched >= 0])])
+        touched = np.unique(touched[touched >= 0])
+        return np.unique(triangles[touched])
 
     def illumination(self, head: Head, blurred: np.ndarray) -> np.ndarray:
         """Return what ``brighten`` multiplies, given the blurred frame; both are (h, w, 4) uint8."""

@@ -58,7 +58,7 @@ def region_mask(geometry: Geometry, index: int, size: int, region: Region) -> np
 def lower_face_mask(geometry: Geometry, index: int, size: int) -> np.ndarray:
     """Return a mask (size, size) that rises from 0 at the tip of the nose to 1 above the lips and beyond."""
     points = geometry.in_crop(index, size)
-    nose, lip = points[[NOSE_BASE, int(mesh.OUTER_LIPS[5])], :2]
+    nose, lip = points[[NOSE_BASE, mesh.OUTER_LIPS.item(5)], :2]
     down = points[mesh.CHIN, :2] - points[mesh.FOREHEAD, :2]
     rows, columns = np.indices((size, size), np.float32)
     below = ((columns - nose[0]) * down[0] + (rows - nose[1]) * down[1]) / max(float((lip - nose) @ down), 1e-6)
@@ -90,10 +90,10 @@ def extend_to_hair(face: np.ndarray) -> np.ndarray:
 
 def jaw_surround_mask(face: np.ndarray) -> np.ndarray:
     """Return a mask (S, S) bool of the areas left and right of the lower part of a face mask (S, S)."""
-    rows = np.nonzero(face.any(1))[0]
+    top, bottom = np.flatnonzero(face.any(1))[[0, -1]]
     beside = dilated(face, 0.15) & ~dilated(face, 0.03)
-    beside[: round(rows[0] + 0.6 * (rows[-1] - rows[0]))] = False
-    beside[rows[-1] :] = False
+    beside[: round(top + 0.6 * (bottom - top))] = False
+    beside[bottom:] = False
     return beside
 
 

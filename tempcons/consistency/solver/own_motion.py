@@ -85,7 +85,8 @@ def _usual_flicker(near: np.ndarray, far: np.ndarray, edges: np.ndarray) -> np.n
     weights = np.abs(edges[::2, ::2]).ravel() + 1e-3
     order = levels.argsort()
     cumulative = weights[order].cumsum()
-    overall = np.sqrt(levels[order[np.searchsorted(cumulative, cumulative[-1] / 2)]])
+    median = np.searchsorted(cumulative, cumulative[-1] / 2)
+    overall = np.sqrt(levels[order.item(median)])
     # A tool may edit only a face. Locally, only the part of the difference that doesn't grow with the distance counts.
     incoherent = resized(np.minimum(near, 2 * near - far), halved(halved(size_of(near)))).clip(0)
     quarters = cv2.medianBlur(cv2.convertScaleAbs(4 * np.sqrt(incoherent)), LOCAL_PX // 4)  # it takes only uint8

@@ -85,7 +85,7 @@ def survey_scene(videos: Videos, scene: range) -> SceneSurvey:
     good = np.flatnonzero(~missed & ~broken)
     is_map = all(_is_map(videos, scene[good[index]]) for index in evenly_spaced(len(good), 3))
     if is_map:
-        scores[good[[0, -1]]] = np.inf  # a trend would stop at the first and the last reference frame
+        scores[[good.min(), good.max()]] = np.inf  # a trend would stop at the first and the last reference frame
     references = choose_references(scores, good)
     missed_at = (scene.start + np.flatnonzero(missed)).tolist()
     broken_at = (scene.start + np.flatnonzero(broken)).tolist()
@@ -189,5 +189,5 @@ def choose_references(scores: np.ndarray, candidates: np.ndarray) -> list[int]:
     count = len(candidates)
     places = np.linspace(0, count - 1, round(count / INTERVAL) + 1).round().astype(int)
     windows = [candidates[max(place - LEEWAY, 0) : place + LEEWAY + 1] for place in places]
-    chosen = {int(window[scores[window].argmax()]) for window in windows}
+    chosen = {window.item(scores[window].argmax()) for window in windows}
     return sorted(chosen)

@@ -30,7 +30,7 @@ MAX_SPREAD = 0.4
 def find_covering(crop: np.ndarray, points: np.ndarray) -> np.ndarray | None:
     """Return the uint8 0/1 mask (S, S) of a covering in a head crop (S, S, 3) with its mesh (468, 3); None without."""
     x, y = np.rint(points[:, :2]).astype(int).clip(0, len(crop) - 1).T
-    black = LOG_OFFSET * crop[y[SKIN], x[SKIN]].mean() + 2
+    black = LOG_OFFSET * crop[y, x][SKIN].mean() + 2
 
     def log_colours(pixels: np.ndarray) -> np.ndarray:
         return np.log(pixels + black) @ (WEIGHTS * OPPONENT).T
@@ -47,7 +47,8 @@ def find_covering(crop: np.ndarray, points: np.ndarray) -> np.ndarray | None:
     is_cloth = np.linalg.norm(colours - cloth, axis=2) < np.linalg.norm(colours[:, :, None] - skins, axis=3).min(2)
     ringed = append_rings(points)
     down = (points[mesh.CHIN] - points[mesh.FOREHEAD])[:2]
-    is_below_eyes = ringed[:, :2] @ down > (points[SKIN[2:], :2] @ down).max()
+    is_below_eyes = ringed[:, :2] @ down > (points[SKIN][2:, :, :2] @ down).max()
     is_cloth &= silhouette(ringed[is_below_eyes], crop.shape[:2]) > 0.5
     labels = cv2.connectedComponents(cv2.morphologyEx(is_cloth.view(np.uint8), cv2.MORPH_CLOSE, DISC))[1]
-    return cv2.dilate((np.isin(labels, labels[y[COVERED], x[COVERED]]) & (labels > 0)).view(np.uint8), SQUARE)
+    covered = labels[y, x][COVERED]
+    return cv2.dilate((np.isin(labels, covered) & (labels > 0)).view(np.uint8), SQUARE)

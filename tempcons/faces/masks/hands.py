@@ -108,7 +108,8 @@ def _detect_palms(image: np.ndarray) -> list[tuple[np.ndarray, np.ndarray]]:
     offsets, logits = load_lite(PALM_WEIGHTS)(pixels)
     candidates = np.flatnonzero(logits[:, 0] > np.log(MIN_PALM_SCORE / (1 - MIN_PALM_SCORE)))
     palms: list[tuple[np.ndarray, np.ndarray]] = []
-    for anchor in candidates[np.argsort(-logits[candidates, 0])]:
+    scores = logits[candidates, 0]
+    for anchor in candidates[np.argsort(-scores)]:
         pairs = offsets[anchor].reshape(-1, 2).astype(np.float64) * side / PALM_PX
         centre, wrist, knuckle = pairs[[0, 2, 4]] + _anchors()[anchor] * side / PALM_PX + corner
         up = knuckle - wrist

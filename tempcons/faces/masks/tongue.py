@@ -37,7 +37,7 @@ OUTLINE_LEVEL = 0.55
 def find_tongue(crop: np.ndarray, points: np.ndarray) -> np.ndarray | None:
     """Return the uint8 0/1 mask (S, S) of a tongue in a head crop (S, S, 3) with its mesh (468, 3); None without."""
     pose = load_template().pose_of(points)
-    if np.linalg.norm(points[UPPER_LIP] - points[INNER_EDGE[1]]) < MIN_GAP * pose.scale:
+    if np.linalg.norm(points[UPPER_LIP] - points[INNER_EDGE][1]) < MIN_GAP * pose.scale:
         return None
     down = pose.scale * pose.rotation[:, 1]
     cheeks = _pixels_at(crop, points[CHEEKS])
@@ -56,7 +56,7 @@ def find_tongue(crop: np.ndarray, points: np.ndarray) -> np.ndarray | None:
     if levels.min() < max(MIN_PINKNESS, MIN_KEPT * levels[:2].max()) or np.abs(steps).max() > MAX_STEP:
         return None
     mouth = points[mesh.INNER_LIPS]
-    reach = silhouette(np.concatenate([mouth, points[mesh.OUTER_LIPS[10:]] + MAX_LENGTH * down]), crop.shape[:2])
+    reach = silhouette(np.concatenate([mouth, points[mesh.OUTER_LIPS][10:] + MAX_LENGTH * down]), crop.shape[:2])
     is_pink = (cv2.blur(pinkness(crop), (3, 3)) - skin > OUTLINE_LEVEL * np.median(levels)) & (reach > 0.5)
     labels = cv2.connectedComponents(cv2.morphologyEx(is_pink.view(np.uint8), cv2.MORPH_OPEN, SQUARE))[1]
     return (np.isin(labels, _pixels_at(labels, rows)) & (labels > 0)).view(np.uint8)
@@ -64,5 +64,5 @@ def find_tongue(crop: np.ndarray, points: np.ndarray) -> np.ndarray | None:
 
 def _pixels_at(image: np.ndarray, points: np.ndarray) -> np.ndarray:
     """Return the pixels of a square image that are nearest to points (..., 3)."""
-    positions = np.rint(points[..., :2]).astype(int).clip(0, len(image) - 1)
-    return image[positions[..., 1], positions[..., 0]]
+    x, y = np.unstack(np.rint(points[..., :2]).astype(int).clip(0, len(image) - 1), axis=-1)
+    return image[y, x]

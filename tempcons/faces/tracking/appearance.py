@@ -60,7 +60,8 @@ def _log_chart(detection: MeshDetection) -> np.ndarray:
 def _shading_features(detection: MeshDetection) -> np.ndarray:
     unwrapped = _log_chart(detection)
     on_face = _face_raster().index >= 0
-    symmetric = (unwrapped + unwrapped[:, ::-1])[on_face & on_face[:, ::-1]].ravel()
+    on_both_sides = on_face & on_face[:, ::-1]
+    symmetric = (unwrapped + unwrapped[:, ::-1])[on_both_sides].ravel()
     return symmetric - symmetric.mean()
 
 

@@ -143,7 +143,7 @@ def segment_skin(portrait: AlignedPortrait) -> np.ndarray:
     models = np.zeros((1, 65)), np.zeros((1, 65))
     cv2.grabCut(resized_square(portrait.pixels, size), labels, (0, 0, 0, 0), *models, 3, cv2.GC_INIT_WITH_MASK)
     surroundings = head & ~likely
-    surroundings[max(round(points[mesh.CHIN, 1]), 0) :] = False
+    surroundings[max(round(points.item(mesh.CHIN, 1)), 0) :] = False
     if np.count_nonzero(labels[surroundings] % 2) > MAX_LEAK * surroundings.sum():
         # In a line drawing, skin, hair and background are all paper, and the hair would be taken for ears.
         labels = (likely & head).astype(np.uint8)

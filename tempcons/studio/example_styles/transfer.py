@@ -111,7 +111,7 @@ def _protrusions(style: Atlas) -> np.ndarray:
     """Return a mask of the atlas around whatever sticks out further from the face than a person's ears."""
     half_width = np.ptp(style.points[: mesh.POINTS, 0]) / 2
     beside = (style.skin > 0.5) & (abs(np.arange(GRID[1]) - ORIGIN[0]) > half_width + PROTRUSION_PX)
-    beside[round(style.points[mesh.CHIN, 1]) :] = False  # shoulders
+    beside[round(style.points.item(mesh.CHIN, 1)) :] = False  # shoulders
     solid = cv2.morphologyEx(beside.astype(np.uint8), cv2.MORPH_OPEN, disc(11))
     distance = cv2.distanceTransform(1 - solid, cv2.DIST_L2, 5).clip(0, GRID[1])
     return 1 - ramp(distance, (1.4 * PROTRUSION_PX, 2 * PROTRUSION_PX))
@@ -125,7 +125,8 @@ def _follow_gaze(warp: HeadWarp, source: np.ndarray, points: np.ndarray) -> None
     for eye in EYES:
         inside = cv2.erode(fill_polygon(points[eye], GRID), disc(3)) > 0.5
         if inside.any():
-            shifts.append(x[inside & (brightness <= np.median(brightness[inside]))].mean() - x[inside].mean())
+            is_dark = brightness <= np.median(brightness[inside])
+            shifts.append(x[inside & is_dark].mean() - x[inside].mean())
     if shifts:
         warp.positions[..., 0] -= np.mean(shifts) * ramp(blur(fill_contours(points, EYES, GRID), 4.0), (0.1, 0.7))
 

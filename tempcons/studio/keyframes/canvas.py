@@ -100,7 +100,7 @@ def best_frames(footage: Footage, poses: bool = False) -> list[int]:
         log.info("frame: the head turns enough for %d of 3 poses; clip.start looks at a later part", len(chosen))
     covering = _covering_set(np.column_stack([yaw, pitch]), base_costs, chosen)
     if len(covering) > len(chosen):
-        ids = ",".join(map(str, footage.clip.frame_ids[positions[covering].astype(int)]))
+        ids = ",".join(map(str, footage.clip.frame_ids[positions.astype(int)][covering]))
         log.info(
             "frame: the head turns, so an edit of hair or headwear needs several keyframes: frame=%s writes them", ids
         )

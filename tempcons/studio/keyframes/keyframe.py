@@ -169,7 +169,8 @@ class Keyframe:
 def _with_forehead(head: Head) -> np.ndarray:
     """Return the mesh with the upper part of its first ring, which reaches the hairline."""
     ring = append_rings(head.points)[mesh.POINTS : mesh.POINTS + len(mesh.OUTLINE)]
-    return np.concatenate([head.points, ring[head.pose.to_head(head.points[mesh.OUTLINE])[:, 1] < 0]])
+    is_upper = head.pose.to_head(head.points[mesh.OUTLINE])[:, 1] < 0
+    return np.concatenate([head.points, ring[is_upper]])
 
 
 def _with_step(view: Viewport, step: int) -> Viewport:

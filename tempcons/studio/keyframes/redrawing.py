@@ -73,7 +73,7 @@ def _lip_flow(picture: np.ndarray, frame: np.ndarray, points: np.ndarray, scale:
     # Each lip moves as a whole with its inner edge, so that lips which were drawn fuller stay so.
     template = load_template()
     distances = np.linalg.norm(template.shape[:, None] - template.shape[mesh.INNER_LIPS], axis=2)
-    motion = motion[mesh.INNER_LIPS[distances.argmin(1)]]
+    motion = motion[mesh.INNER_LIPS][distances.argmin(1)]
     distance = distances.min(1)
     raster = rasterise(points, template.triangles[template.is_face], size_of(frame))
     return blur(raster.interpolate(motion * (1 - ramp(distance, LIP_REACH))[:, None]), 0.015 * scale)

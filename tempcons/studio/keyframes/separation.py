@@ -250,7 +250,8 @@ class Separation:
         """
         size = self.skin.shape
         # The lower lip is compared, because a moustache may hang over the upper one.
-        lower = fill_polygon(self.points[[*mesh.OUTER_LIPS[10:], *mesh.INNER_LIPS[:9:-1]]], size)
+        lower_lip = [*mesh.OUTER_LIPS[10:], *mesh.INNER_LIPS[:9:-1]]
+        lower = fill_polygon(self.points[lower_lip], size)
         new = np.tensordot(lower, self.picture, 2) / (lower.sum() + 1) + STRONG
         old = np.tensordot(lower, self.frame, 2) / (lower.sum() + 1) + STRONG
         ratio = np.log(new / old)

@@ -34,7 +34,8 @@ def match_frames(edited: Clip, source: Clip, stage: str = "compare") -> dict[int
     jump_cost = 0.0 if is_resampled else JUMP_COST
     positions = refine_positions(*patterns, np.rint(coarse.positions).astype(np.int64), jump_cost)
     in_range = np.flatnonzero((positions >= 0) & (positions < len(source.frames)))
-    similarity = (patterns[0][in_range] * patterns[1][positions[in_range]]).sum(1)
+    matched = positions[in_range]
+    similarity = (patterns[0][in_range] * patterns[1][matched]).sum(1)
     # If several edited frames match one source frame, the most similar is inserted last and wins.
     return dict(sorted({int(positions[t]): int(t) for t in in_range[similarity.argsort()]}.items()))
 
@@ -53,7 +54,7 @@ def refine_positions(edited: np.ndarray, source: np.ndarray, positions: np.ndarr
     """
 
     def differences(index: int) -> np.ndarray:
-        return edited[index] - source[(positions[index] + SHIFTS).clip(0, len(source) - 1)]
+        return edited[index] - source.take(positions[index] + SHIFTS, axis=0, mode="clip")
 
     costs = np.array([cdist(differences(t), differences(t + 1), "sqeuclidean") for t in range(len(edited) - 1)])
     if not len(costs):

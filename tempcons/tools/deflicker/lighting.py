@@ -72,7 +72,7 @@ class Brightness:
         noise = flicker_std(luma)
         trend = median_filter(luma, 5, mode="nearest")
         for run in (run for scale in SCALES for run in _monotonic_runs(trend, scale)):
-            before, after = trend[[run[0], run[-1]]]
+            before, after = trend[run][[0, -1]]
             dark, bright = sorted((before, after))
             if bright - dark >= max(MIN_CHANGE, SIGNIFICANT * noise, depth * min(bright, 255 - dark)):
                 first, last = _ramp_ends(luma[run], before, after, max(FADE_END * (bright - dark), 2 * noise))

@@ -148,7 +148,8 @@ class HairColour(DyeLayer):
         texel_px = float(side_px(texture_quad(head))) / len(texture)
         texture = blur(texture, estimate_softness(frame, head.points) / 2 / texel_px)
         brightness = float(np.median(shading) - np.log(head.light.mean() + BLACK))
-        colour = source[core & (intensity <= np.median(intensity[core]))].mean(0) / head.light
+        is_dark = intensity <= np.median(intensity[core])
+        colour = source[core & is_dark].mean(0) / head.light
         uptake = _greyness(source[core] / (white * head.light), brightness) if self.only_grey else 1.0
         return HairModel(odds, brightness, gains.tolist(), flatness, texture, head.pose.view, colour, uptake)
 

@@ -166,7 +166,8 @@ def _interior() -> np.ndarray:
 
 def hair_below_eyes(head: Head) -> float:
     """Return the area of hair below the eyes in the head crop, in square eye distances."""
-    return area(head.masks.hair[int(head.in_masks[mesh.EYE_CORNERS, 1].mean().clip(0)) :] > 0.5)
+    row = int(head.in_masks[mesh.EYE_CORNERS, 1].mean().clip(0))
+    return area(head.masks.hair[row:] > 0.5)
 
 
 def _connected_to(probability: np.ndarray, face: np.ndarray, scalp: np.ndarray) -> np.ndarray:
@@ -175,7 +176,7 @@ def _connected_to(probability: np.ndarray, face: np.ndarray, scalp: np.ndarray) 
     count, labels = cv2.connectedComponents(joined)
     rows, columns = np.nonzero(probability > CERTAIN)
     is_near = np.hypot(columns - scalp[0], rows - scalp[1]) < 1.6 * MASK_PX / (2 * HALF_SIDE)
-    kept = (np.bincount(labels[rows[is_near], columns[is_near]], minlength=count) > 0).take(labels.astype(np.intp))
+    kept = (np.bincount(labels[rows, columns][is_near], minlength=count) > 0).take(labels.astype(np.intp))
     return probability * cv2.blur(kept.astype(np.float32), (3, 3))
 
 

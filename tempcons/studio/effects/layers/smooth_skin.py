@@ -88,13 +88,14 @@ class SmoothSkin(Layer):
 
 def points_with_forehead(head: Head) -> np.ndarray:
     """Return the mesh points plus a copy of their upper outline, moved towards the hair, as (N, 3)."""
-    upper = head.points[np.roll(mesh.OUTLINE, 3)[:7]]
+    upper = head.points[np.roll(mesh.OUTLINE, 3)][:7]
     return np.concatenate([head.points, upper - FOREHEAD * head.pose.scale * head.pose.rotation[:, 1]])
 
 
 def beard_area(head: Head, grid: Viewport) -> np.ndarray:
     """Return a mask (h, w) in [0, 1] of where a beard can grow."""
-    return fill_polygon(grid.local(head.points[[*BEARD, *mesh.OUTLINE[9:28]]]), grid.grid)
+    contour = [*BEARD, *mesh.OUTLINE[9:28]]
+    return fill_polygon(grid.local(head.points[contour]), grid.grid)
 
 
 def _skin_mask(head: Head, grid: Viewport, hull: np.ndarray, image: np.ndarray) -> np.ndarray:

@@ -142,7 +142,8 @@ class Sprite:
         template = load_template()
         weights = (_feature_weights() * opening_weights[:, None]).max(0)
         triangles = template.triangles[template.is_face]
-        raster = rasterise(view.local(head.points), triangles[weights[triangles].any(1)], view.grid)
+        is_weighted = weights[triangles].any(1)
+        raster = rasterise(view.local(head.points), triangles[is_weighted], view.grid)
         on_mesh = raster.interpolate(np.column_stack([self.points[:, :2], weights]))
         return field + blur((on_mesh[..., :2] - field) * on_mesh[..., 2:], 0.7)
 
