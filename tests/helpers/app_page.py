@@ -7,7 +7,7 @@ from pathlib import Path
 
 import cv2
 import numpy as np
-from chromium import TIMEOUT_S, Chromium
+from chromium import Chromium
 
 from tempcons.video.images import natural_key
 
@@ -32,7 +32,6 @@ class AppPage(Chromium):
         with first.context.expect_page() as opened:
             first.evaluate("void window.open(location.href, '_blank', 'noopener')")
         self.page = opened.value
-        self.page.set_default_timeout(1000 * TIMEOUT_S)
         try:
             self.page.wait_for_selector("#folder", state="attached")
             self._prepare()

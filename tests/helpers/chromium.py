@@ -54,7 +54,7 @@ class Chromium:
             is_mobile=phone,
             color_scheme="dark" if dark else "light",
         )
-        self.page.set_default_timeout(1000 * TIMEOUT_S)
+        self.page.context.set_default_timeout(1000 * TIMEOUT_S)  # also of its other tabs, and of ``page.request``
         self.page.on("pageerror", lambda error: self.problems.append(str(error)))
         self.page.on("console", lambda m: self.problems.append(m.text) if m.type in ("error", "warning") else None)
         self.page.on("request", lambda r: None if r.url.startswith("data:") else self.requests.append(r.url))
