@@ -26,7 +26,7 @@ MIN_PINKNESS = 0.05
 # Below the lip, a tongue keeps this fraction of the lip's pinkness, and its log brightness steps by less than MAX_STEP.
 # In 17 clips, no frame without a tongue met all of these limits.
 MIN_KEPT, MAX_STEP = 0.65, 0.18
-MIN_GAP = 0.1  # between the lips; a tongue doesn't fit through less
+MIN_GAP = 0.2  # between the lips: about 13 mm, a tongue's thickness. The mesh of an outstretched one has 0.3 or more.
 # A tongue is looked for at these depths below the lip. Lower: a full lip counts. Higher: a short tongue is missed.
 DEPTHS = np.array([0, 0.04, 0.08, 0.12, 0.16])
 MAX_LENGTH = 0.7  # how far a tongue may reach below the lip
