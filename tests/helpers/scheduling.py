@@ -6,6 +6,7 @@ from xdist.scheduler import LoadFileScheduling
 # The longest work comes first, so that both processes end together. All files that begin with the same entry run in one
 # process, as they share a server or cached work. ``--durations`` shows what belongs here.
 LONGEST_FIRST = (
+    "tests/test_framework_alone.py",
     "tests/studio/app/test_page_",
     "tests/studio/keyframes/",
     "tests/run/sweep/test_gpu_presets.py",
@@ -16,6 +17,7 @@ LONGEST_FIRST = (
     "tests/test_footage.py",
     "tests/editing/inversion/test_frame_detail.py",
     "tests/test_reproduction.py",
+    "tests/run/sweep/test_changed_studies.py",
     "tests/run/sweep/test_sweep.py",
     "tests/test_own_components.py",
     "tests/test_end_to_end.py",
