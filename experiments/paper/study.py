@@ -87,7 +87,7 @@ def comparison_of(rows: pd.DataFrame, has_motion_step: bool) -> MethodComparison
 def mean_cell(comparison: MethodComparison, method: str, metric: str) -> str:
     """Format a method's mean and standard deviation over the clips. Warping errors are changes in percent."""
     values = comparison.methods[method].metrics[metric]
-    if metric in ERRORS:
+    if metric in ERRORS and values.notna().any():
         return f"{spread(values, 0, 100, '+')} %" if values.any() else "0"
     return spread(values, 3 if metric == "lpips" else 2)
 
