@@ -74,7 +74,8 @@ def save_report(outcome: Outcome, report: Run, files: Mapping[str, Path], job: J
 
 
 def print_summary(report: Run | None, files: Mapping[str, Path], job: Job) -> None:
-    """Print the metrics, and the paths of the main outputs."""
+    """Print the metrics, and the paths of the main outputs. These are relative if the run's folder is."""
+    files = {name: job.folder / path.name for name, path in files.items()}
     if report is not None:
         for phase, fractions in job.run_log.gradient_fractions().items():
             print(f"gradient of {phase}:", ", ".join(f"{term} {value:.1%}" for term, value in fractions.items()))
