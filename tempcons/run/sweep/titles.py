@@ -7,8 +7,8 @@ from tempcons.run.report.page import title_of
 
 # A run's report names its own videos by their stage, but a table must tell them from the other methods.
 TITLES = {
-    "phase1": "ours after phase 1",
-    "phase2": "ours after phase 2",
+    "phase1": "the result of phase 1",
+    "phase2": "the result of phase 2",
     MOVED: "ours",
     TARGET: "our target alone",
     "flow_warped_mean": "mean along the flow",
