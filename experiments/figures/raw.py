@@ -8,6 +8,7 @@ from pathlib import Path
 
 import cv2
 import pandas as pd
+import torch
 
 from experiments.table import ORIGIN, Row
 from tempcons.api import compose
@@ -54,5 +55,5 @@ def describe_machine() -> str:
     trainer = compose().trainer
     named = re.search(r"model name\s*: (.+)", info.read_text(encoding="utf-8")) if info.exists() else None
     processor = named[1] if named else platform.machine()
-    gpu = "a GPU" if trainer.uses_gpu else "no GPU"
+    gpu = f"one {torch.cuda.get_device_name()}" if trainer.uses_gpu else "no GPU"
     return f"{cv2.getNumberOfCPUs()} cores ({processor}) and {gpu} in {trainer.used_precision}"

@@ -8,6 +8,7 @@ import pandas as pd
 import pytest
 import torch
 import yaml
+from sweeps import write_job
 
 from experiments.benchmarks.quality import PAIRS, read_pairs
 from experiments.benchmarks.tables import HELD_OUT
@@ -20,6 +21,7 @@ from experiments.paper.bfloat16 import RoundedProducts
 from experiments.paper.tables import COMPARED, LITERAL, error_cell, with_changes, with_shared_start
 from experiments.table import Job, Options, Table, markdown
 from tempcons.api import compose
+from tempcons.base.cache import write_json
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.editing.inversion.methods import inversion_name
@@ -177,6 +179,33 @@ def test_the_papers_pipeline_runs_on_the_studys_crops_with_its_own_inversion_and
     assert papers.recipe == ours.compare
     assert [inversion_name(config.inversion) for config in (ours, papers)] == ["joint", "encoder"]
     assert not papers.is_compared
+
+
+@pytest.mark.parametrize("name", [study.NAME, study.OF_PAPER])
+def test_a_gpu_runs_the_study_with_a_cpus_size_and_budget(name, monkeypatch):
+    monkeypatch.setattr("tempcons.networks.training.gpu.gpu_problem", lambda: None)
+    config = compose(f"experiment={name}")
+    assert config.trainer.uses_gpu
+    assert (config.family.size, config.composed["budget"]["name"]) == (256, "standard")
+
+
+@pytest.mark.parametrize(("clip", "default_error"), [("profile", 1), ("speaker", 2)])
+def test_a_clips_rows_mark_the_default_motion_step_and_keep_the_papers_pipeline_apart(tmp_path, clip, default_error):
+    """An edit of the codes, such as that of `profile`, has the motion step by default. A style lacks it."""
+    runs = [(study.NAME, "true", 1), (study.NAME, "false", 2), (study.OF_PAPER, "false", 3)]
+    for name, has_step, error in runs:
+        folder = tmp_path / jobs.SWEEPS / study.NAME / f"job{error}"
+        write_job(folder, f"experiment={name}", f"residual_motion={has_step}")
+        errors = {"direct": 10 * error, "phase1": 5 * error, "phase2": error}
+        write_json(folder / "metrics.json", {method: {"e_warp": value} for method, value in errors.items()})
+    rows = pd.DataFrame(study.clip_rows(clip, tmp_path))
+    assert dict(rows.loc[rows.is_default, ["method", "e_warp"]].values) == {
+        "direct": 10 * default_error,
+        "phase1": 5 * default_error,
+        "phase2": default_error,
+        "paper_direct": 30,
+        "paper_pipeline": 3,
+    }
 
 
 def rows_of_clip(clip, default_has_step, errors, moved_errors):
