@@ -8,14 +8,12 @@
 # - The clips take the paper's ten edits in turn, both in alphabetical order.
 # - The 32 frames surround the first blink within the first 100 frames, or else the middle of those frames.
 defaults:
-  - override /budget: standard  # This and family.size are a CPU's defaults, so a GPU repeats the same study.
   - override /compare: paper
   - override /baselines: [dvp]
 phase: both
 compare:
   typical_anchor: true  # the anchor of our recipe
 family:
-  size: 256
   second_flow: {_target_: tempcons.networks.flow.FarnebackFlow}
 metrics:
   controls: true

@@ -22,6 +22,7 @@ NAME = "twenty_people"  # of the experiment with our inversion, and of the sweep
 OF_PAPER = "twenty_people_paper"  # the experiment with the paper's whole pipeline
 FOLDER = "people"  # of the clips' files in conf/clip
 COMMAND = f"make figures CLIPS=data/{FOLDER} TABLES={NAME}"
+AS_ON_A_CPU = "family.size=256", "budget=standard"  # a GPU's defaults would make it another study
 KEYS = ["clip", "residual_motion", "method", MOTION_STEP]
 # The names that the stages of the paper's pipeline have in the raw file.
 PAPER_STAGES = {"direct": "paper_direct", "phase2": "paper_pipeline"}
@@ -61,7 +62,8 @@ def study_jobs(options: Options) -> Iterator[Job]:
 
 def clip_commands(options: Options, clip: str, folder: Path) -> list[Command]:
     """Return the sweeps of one clip. They share a folder, so their tables have the same pairs of frames."""
-    return [options.run(clip, folder, "-m", f"experiment={name}", f"clip={FOLDER}/{clip}") for name in (NAME, OF_PAPER)]
+    settings = f"clip={FOLDER}/{clip}", *AS_ON_A_CPU
+    return [options.run(clip, folder, "-m", f"experiment={name}", *settings) for name in (NAME, OF_PAPER)]
 
 
 def clip_rows(clip: str, folder: Path) -> list[Row]:

@@ -181,12 +181,14 @@ def test_the_papers_pipeline_runs_on_the_studys_crops_with_its_own_inversion_and
     assert not papers.is_compared
 
 
-@pytest.mark.parametrize("name", [study.NAME, study.OF_PAPER])
-def test_a_gpu_runs_the_study_with_a_cpus_size_and_budget(name, monkeypatch):
+def test_a_gpu_measures_the_study_with_a_cpus_size_and_budget(tmp_path, monkeypatch):
     monkeypatch.setattr("tempcons.networks.training.gpu.gpu_problem", lambda: None)
-    config = compose(f"experiment={name}")
-    assert config.trainer.uses_gpu
-    assert (config.family.size, config.composed["budget"]["name"]) == (256, "standard")
+    (tmp_path / "lively.mp4").touch()
+    commands = study.clip_commands(Options(tmp_path, tmp_path), "lively", tmp_path)
+    ours, papers = (compose(*settings) for _, _, *settings in commands)
+    for config in ours, papers:
+        assert config.trainer.uses_gpu
+        assert (config.family.size, config.composed["budget"]["name"]) == (256, "standard")
 
 
 @pytest.mark.parametrize(("clip", "default_error"), [("profile", 1), ("speaker", 2)])
