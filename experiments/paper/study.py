@@ -1,6 +1,6 @@
-"""The study of twenty people. Each clip is a job of its own, so a measurement resumes at the next clip."""
+"""The study of twenty people. It passes over the clips twice, as the rivals take far longer than the controls."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -20,6 +20,9 @@ from tempcons.run.sweep.tables import methods_table
 
 NAME = "twenty_people"  # of the experiment with our inversion, and of the sweep
 OF_PAPER = "twenty_people_paper"  # the experiment with the paper's whole pipeline
+CONTROLS = "twenty_people_controls"  # the experiment without the paper's recipe and Deep Video Prior
+# The experiments of each pass, by the suffix of its jobs' names. The first experiment names the sweep.
+PASSES = {"": (CONTROLS,), "-rivals": (NAME, OF_PAPER)}
 FOLDER = "people"  # of the clips' files in conf/clip
 COMMAND = f"make figures CLIPS=data/{FOLDER} TABLES={NAME}"
 AS_ON_A_CPU = "family.size=256", "budget=standard"  # a GPU's defaults would make it another study
@@ -55,28 +58,37 @@ ERROR_UNIT = 1e-4
 
 
 def study_jobs(options: Options) -> Iterator[Job]:
-    """Both experiments on each clip."""
-    for path in sorted((CONF / "clip" / FOLDER).glob("*.yaml")):
-        yield Job(path.stem, partial(clip_commands, options, path.stem), partial(clip_rows, path.stem))
+    """A job for each pass and clip."""
+    clips = sorted(path.stem for path in (CONF / "clip" / FOLDER).glob("*.yaml"))
+    for suffix, experiments in PASSES.items():
+        for clip in clips:
+            commands = partial(clip_commands, options, clip, experiments)
+            yield Job(clip + suffix, commands, partial(clip_rows, clip, experiments[0]))
 
 
-def clip_commands(options: Options, clip: str, folder: Path) -> list[Command]:
+def clip_commands(options: Options, clip: str, experiments: Sequence[str], folder: Path) -> list[Command]:
     """Return the sweeps of one clip. They share a folder, so their tables have the same pairs of frames."""
     settings = f"clip={FOLDER}/{clip}", *AS_ON_A_CPU
-    return [options.run(clip, folder, "-m", f"experiment={name}", *settings) for name in (NAME, OF_PAPER)]
+    return [options.run(clip, folder, "-m", f"experiment={name}", *settings) for name in experiments]
 
 
-def clip_rows(clip: str, folder: Path) -> list[Row]:
+def clip_rows(clip: str, experiment: str, folder: Path) -> list[Row]:
     """Return a row for each method of a clip. ``is_default`` marks the jobs that agree with a user's motion step."""
-    study = read_study(folder / SWEEPS / NAME)
+    study = read_study(folder / SWEEPS / experiment)
     table = methods_table(study.jobs, metrics_of(study))
-    default = compose(f"experiment={NAME}", f"clip={FOLDER}/{clip}")
+    default = compose(f"experiment={experiment}", f"clip={FOLDER}/{clip}")
     table = table.assign(clip=clip, edit=default.edit.name, residual_motion=table.residual_motion.str.lower() == "true")
-    ours = table[table.experiment == NAME]
+    is_papers = table.reindex(columns=["experiment"]).experiment == OF_PAPER  # one experiment gives no such column
+    ours = table[~is_papers]
     ours = ours.assign(is_default=ours.residual_motion == default.expected_plan.recipe.residual_motion)
-    papers = table[(table.experiment == OF_PAPER) & table.method.isin(PAPER_STAGES)]
+    papers = table[is_papers & table.method.isin(PAPER_STAGES)]
     papers = papers.assign(is_default=True, method=papers.method.map(PAPER_STAGES))
     return pd.concat([ours, papers])[["edit", *KEYS, "is_default", *METRICS, *RECONSTRUCTION]].to_dict("records")
+
+
+def of_last_pass(rows: pd.DataFrame) -> pd.DataFrame:
+    """Return the raw rows of each clip's last pass. All its methods were measured together, on the same pairs."""
+    return rows[rows.job == rows.groupby("clip").job.transform("max")]
 
 
 def comparison_of(rows: pd.DataFrame, has_motion_step: bool) -> MethodComparison:
@@ -110,6 +122,7 @@ def measured(rows: pd.DataFrame, metrics: list[str]) -> list[str]:
 
 def study_tables(rows: pd.DataFrame) -> str:
     """Format the means with the motion step, on how many clips we are better, and the means without that step."""
+    rows = of_last_pass(rows)
     moved = comparison_of(rows, has_motion_step=True)
     metrics = measured(rows, list(HEADINGS))
     wins = {
@@ -132,6 +145,7 @@ def headline(rows: pd.DataFrame) -> str:
 
     The errors are absolute, because the two pipelines start from different direct edits.
     """
+    rows = of_last_pass(rows)
     count = rows["clip"].nunique()
     is_final = (rows[MOTION_STEP] == rows.residual_motion) | (rows.method == SOURCE)
     rows = rows[rows.is_default & is_final].replace({"method": {WARP: "direct", MOVED: "phase2"}})

@@ -173,7 +173,7 @@ def test_the_studys_clips_take_the_papers_ten_edits_in_turn_with_one_anchor_and_
 
 def test_the_papers_pipeline_runs_on_the_studys_crops_with_its_own_inversion_and_nothing_of_ours(tmp_path):
     (tmp_path / "lively.mp4").touch()
-    [job] = (job for job in study.TABLE.jobs(Options(tmp_path, tmp_path)) if job.name == "lively")
+    [job] = (job for job in study.TABLE.jobs(Options(tmp_path, tmp_path)) if job.name == "lively-rivals")
     ours, papers = (compose(*settings) for _, _, *settings in job.commands(tmp_path))
     assert (papers.clip, papers.align, papers.edit, papers.sweep) == (ours.clip, ours.align, ours.edit, ours.sweep)
     assert papers.recipe == ours.compare
@@ -181,12 +181,19 @@ def test_the_papers_pipeline_runs_on_the_studys_crops_with_its_own_inversion_and
     assert not papers.is_compared
 
 
+def test_the_studys_first_pass_lacks_nothing_but_the_rivals():
+    first, whole = (compose(f"experiment={name}", "clip=people/lively") for name in (study.CONTROLS, study.NAME))
+    differing = {name for name, value in whole.composed.items() if first.composed.get(name) != value}
+    assert differing == {"compare", "baselines", "sweep"}
+    assert (first.compare, first.baselines) == (None, {})
+
+
 def test_a_gpu_measures_the_study_with_a_cpus_size_and_budget(tmp_path, monkeypatch):
     monkeypatch.setattr("tempcons.networks.training.gpu.gpu_problem", lambda: None)
     (tmp_path / "lively.mp4").touch()
-    commands = study.clip_commands(Options(tmp_path, tmp_path), "lively", tmp_path)
-    ours, papers = (compose(*settings) for _, _, *settings in commands)
-    for config in ours, papers:
+    experiments = study.CONTROLS, study.NAME, study.OF_PAPER
+    for _, _, *settings in study.clip_commands(Options(tmp_path, tmp_path), "lively", experiments, tmp_path):
+        config = compose(*settings)
         assert config.trainer.uses_gpu
         assert (config.family.size, config.composed["budget"]["name"]) == (256, "standard")
 
@@ -200,7 +207,7 @@ def test_a_clips_rows_mark_the_default_motion_step_and_keep_the_papers_pipeline_
         write_job(folder, f"experiment={name}", f"residual_motion={has_step}")
         errors = {"direct": 10 * error, "phase1": 5 * error, "phase2": error}
         write_json(folder / "metrics.json", {method: {"e_warp": value} for method, value in errors.items()})
-    rows = pd.DataFrame(study.clip_rows(clip, tmp_path))
+    rows = pd.DataFrame(study.clip_rows(clip, study.NAME, tmp_path))
     assert dict(rows.loc[rows.is_default, ["method", "e_warp"]].values) == {
         "direct": 10 * default_error,
         "phase1": 5 * default_error,
@@ -210,6 +217,15 @@ def test_a_clips_rows_mark_the_default_motion_step_and_keep_the_papers_pipeline_
     }
 
 
+def test_a_sweep_of_one_experiment_gives_its_rows(tmp_path):
+    for has_step, error in ("true", 1), ("false", 2):
+        folder = tmp_path / jobs.SWEEPS / study.CONTROLS / f"job{error}"
+        write_job(folder, f"experiment={study.CONTROLS}", f"residual_motion={has_step}")
+        write_json(folder / "metrics.json", {"direct": {"e_warp": 10 * error}, "phase2": {"e_warp": error}})
+    rows = pd.DataFrame(study.clip_rows("profile", study.CONTROLS, tmp_path))
+    assert dict(rows.loc[rows.is_default, ["method", "e_warp"]].values) == {"direct": 10, "phase2": 1}
+
+
 def rows_of_clip(clip, default_has_step, errors, moved_errors):
     """The raw rows of a clip in the study, given each method's E_warp in 1e-4 without and with the motion step."""
     rows = [(False, method, False, error) for method, error in errors.items()]
@@ -217,7 +233,7 @@ def rows_of_clip(clip, default_has_step, errors, moved_errors):
     rows += [(True, method, True, error) for method, error in moved_errors.items()]
     rows = pd.DataFrame(rows, columns=["residual_motion", "method", "has_motion_step", "e_warp"])
     is_default = (rows.residual_motion == default_has_step) | (rows.method == "paper_pipeline")
-    return rows.assign(clip=clip, e_warp=1e-4 * rows.e_warp, sharpness=0.5, is_default=is_default)
+    return rows.assign(job=clip, clip=clip, e_warp=1e-4 * rows.e_warp, sharpness=0.5, is_default=is_default)
 
 
 def test_the_headline_has_absolute_errors_of_what_a_user_gets_and_no_method_that_a_clip_lacks():
@@ -231,6 +247,21 @@ def test_the_headline_has_absolute_errors_of_what_a_user_gets_and_no_method_that
         "| a frozen face | 0.50 | 0.50 |",
         "| **tempcons** | 2.50 | 0.50 |",
     ]
+
+
+def test_a_clips_second_pass_replaces_its_first_and_a_rival_appears_once_all_clips_have_it():
+    def rows_of(clip, suffix, **errors):
+        errors |= {"source_alone": 1, "direct": 8}
+        return rows_of_clip(clip, False, errors, {"warp_alone": 8, "moved": errors["phase2"]}).assign(job=clip + suffix)
+
+    first = [rows_of(clip, "", phase2=2) for clip in ("a", "b")]
+    second = [rows_of(clip, "-rivals", phase2=4, dvp=1) for clip in ("a", "b")]
+    half, whole = pd.concat([*first, second[0]]), pd.concat([*first, *second])
+    assert "| **tempcons** | 3.00 |" in study.headline(half)
+    assert "| **tempcons** | -62 ± 18 % |" in study.study_tables(half)
+    assert "Deep Video Prior" not in study.headline(half) + study.study_tables(half)
+    assert "| Deep Video Prior | 1.00 |" in study.headline(whole)
+    assert "| **tempcons** | 4.00 |" in study.headline(whole)
 
 
 def test_the_studys_changes_start_at_the_warped_direct_edit_and_weight_all_clips_equally():
