@@ -59,6 +59,7 @@ class Table:
     format: Callable[[pd.DataFrame], str]  # the raw rows as Markdown
     command: str = ""  # what its jobs run, as a user would type it
     in_manual: bool = True  # otherwise it is measured only on request, and printed
+    select: Callable[[pd.DataFrame], pd.DataFrame] = lambda rows: rows  # the raw rows that it shows
 
 
 def markdown(title: str, rows: Mapping[Any, Mapping[Any, Any]]) -> str:

@@ -25,11 +25,14 @@ def format_headline(raw: Path) -> str:
     rows = read_rows(raw / f"{study.NAME}.csv")
     if rows.empty:
         return "Not measured."
-    commits = " and ".join(rows.commit.unique())
-    return f"{study.headline(rows)}\n\n<sub>`{study.TABLE.command}`; commit {commits}</sub>"
+    rows = study.TABLE.select(rows)
+    return f"{study.headline(rows)}\n\n<sub>`{study.TABLE.command}`; commit {rows.commit.iloc[0]}</sub>"
 
 
 def format_table(raw: Path, name: str) -> str:
     """Format a table with its origin, given the folder of the raw files."""
     rows = read_rows(raw / f"{name}.csv")
-    return f"Not measured: `make figures TABLES={name}`." if rows.empty else with_origin(TABLES[name], rows)
+    if rows.empty:
+        return f"Not measured: `make figures TABLES={name}`."
+    table = TABLES[name]
+    return with_origin(table, table.select(rows))

@@ -86,8 +86,13 @@ def clip_rows(clip: str, experiment: str, folder: Path) -> list[Row]:
     return pd.concat([ours, papers])[["edit", *KEYS, "is_default", *METRICS, *RECONSTRUCTION]].to_dict("records")
 
 
-def of_last_pass(rows: pd.DataFrame) -> pd.DataFrame:
-    """Return the raw rows of each clip's last pass. All its methods were measured together, on the same pairs."""
+def of_one_commit(rows: pd.DataFrame) -> pd.DataFrame:
+    """Return the raw rows of the commit that has the most clips, and of each clip's last pass at that commit.
+
+    So the tables stay until a new first pass is complete. Its rows come first in the file, so it wins a tie.
+    """
+    commit = rows.groupby("commit", sort=False)["clip"].nunique().idxmax()
+    rows = rows[rows.commit == commit]
     return rows[rows.job == rows.groupby("clip").job.transform("max")]
 
 
@@ -117,12 +122,11 @@ def means(comparison: MethodComparison, titles: Mapping[str, str], metrics: list
 
 def measured(rows: pd.DataFrame, metrics: list[str]) -> list[str]:
     """Return those of some metrics that the raw rows have."""
-    return [metric for metric in metrics if metric in rows]
+    return [metric for metric in metrics if metric in rows and rows[metric].notna().any()]
 
 
 def study_tables(rows: pd.DataFrame) -> str:
     """Format the means with the motion step, on how many clips we are better, and the means without that step."""
-    rows = of_last_pass(rows)
     moved = comparison_of(rows, has_motion_step=True)
     metrics = measured(rows, list(HEADINGS))
     wins = {
@@ -145,7 +149,6 @@ def headline(rows: pd.DataFrame) -> str:
 
     The errors are absolute, because the two pipelines start from different direct edits.
     """
-    rows = of_last_pass(rows)
     count = rows["clip"].nunique()
     is_final = (rows[MOTION_STEP] == rows.residual_motion) | (rows.method == SOURCE)
     rows = rows[rows.is_default & is_final].replace({"method": {WARP: "direct", MOVED: "phase2"}})
@@ -162,4 +165,4 @@ def headline(rows: pd.DataFrame) -> str:
     return markdown(f"median of {count} people", cells)
 
 
-TABLE = Table(NAME, study_jobs, study_tables, COMMAND)
+TABLE = Table(NAME, study_jobs, study_tables, COMMAND, select=of_one_commit)

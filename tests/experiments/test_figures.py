@@ -12,10 +12,10 @@ from sweeps import write_job
 
 from experiments.benchmarks.quality import PAIRS, read_pairs
 from experiments.benchmarks.tables import HELD_OUT
-from experiments.figures.manual import PAGES, TABLES, format_blocks
+from experiments.figures.manual import PAGES, TABLES, format_blocks, format_headline, format_table
 from experiments.figures.measure import Measurement
 from experiments.figures.pages import BLOCK, fill_pages
-from experiments.figures.raw import RAW, measured_commit, read_rows
+from experiments.figures.raw import RAW, measured_commit, read_rows, save_job
 from experiments.paper import jobs, study
 from experiments.paper.bfloat16 import RoundedProducts
 from experiments.paper.tables import COMPARED, LITERAL, error_cell, with_changes, with_shared_start
@@ -233,7 +233,7 @@ def rows_of_clip(clip, default_has_step, errors, moved_errors):
     rows += [(True, method, True, error) for method, error in moved_errors.items()]
     rows = pd.DataFrame(rows, columns=["residual_motion", "method", "has_motion_step", "e_warp"])
     is_default = (rows.residual_motion == default_has_step) | (rows.method == "paper_pipeline")
-    return rows.assign(job=clip, clip=clip, e_warp=1e-4 * rows.e_warp, sharpness=0.5, is_default=is_default)
+    return rows.assign(clip=clip, e_warp=1e-4 * rows.e_warp, sharpness=0.5, is_default=is_default)
 
 
 def test_the_headline_has_absolute_errors_of_what_a_user_gets_and_no_method_that_a_clip_lacks():
@@ -249,19 +249,34 @@ def test_the_headline_has_absolute_errors_of_what_a_user_gets_and_no_method_that
     ]
 
 
-def test_a_clips_second_pass_replaces_its_first_and_a_rival_appears_once_all_clips_have_it():
-    def rows_of(clip, suffix, **errors):
-        errors |= {"source_alone": 1, "direct": 8}
-        return rows_of_clip(clip, False, errors, {"warp_alone": 8, "moved": errors["phase2"]}).assign(job=clip + suffix)
+def save_pass(raw, job, commit, **errors):
+    """Save a job of the study, and return README's table and the manual's."""
+    errors |= {"source_alone": 1, "direct": 8}
+    rows = rows_of_clip(job.removesuffix("-rivals"), False, errors, {"warp_alone": 8, "moved": errors["phase2"]})
+    save_job(raw / f"{study.NAME}.csv", job, rows.to_dict("records"), commit, "a machine")
+    return format_headline(raw), format_table(raw, study.NAME)
 
-    first = [rows_of(clip, "", phase2=2) for clip in ("a", "b")]
-    second = [rows_of(clip, "-rivals", phase2=4, dvp=1) for clip in ("a", "b")]
-    half, whole = pd.concat([*first, second[0]]), pd.concat([*first, *second])
-    assert "| **tempcons** | 3.00 |" in study.headline(half)
-    assert "| **tempcons** | -62 ± 18 % |" in study.study_tables(half)
-    assert "Deep Video Prior" not in study.headline(half) + study.study_tables(half)
-    assert "| Deep Video Prior | 1.00 |" in study.headline(whole)
-    assert "| **tempcons** | 4.00 |" in study.headline(whole)
+
+def test_a_clips_second_pass_replaces_its_first_and_a_rival_appears_once_all_clips_have_it(tmp_path):
+    for clip in "a", "b":
+        save_pass(tmp_path, clip, "new", phase2=2)
+    headline, tables = save_pass(tmp_path, "a-rivals", "new", phase2=4, dvp=1)
+    assert "| **tempcons** | 3.00 |" in headline
+    assert "| **tempcons** | -62 ± 18 % |" in tables
+    assert "Deep Video Prior" not in headline + tables
+    headline, _ = save_pass(tmp_path, "b-rivals", "new", phase2=4, dvp=1)
+    assert "| Deep Video Prior | 1.00 |" in headline
+    assert "| **tempcons** | 4.00 |" in headline
+
+
+def test_the_studys_tables_never_mix_two_commits(tmp_path):
+    save_pass(tmp_path, "a-rivals", "earlier", phase2=4, dvp=1)
+    earlier = save_pass(tmp_path, "b-rivals", "earlier", phase2=4, dvp=1)
+    assert save_pass(tmp_path, "b", "later", phase2=2) == earlier
+    headline, tables = save_pass(tmp_path, "a", "later", phase2=2)
+    assert "| **tempcons** | 2.00 |" in headline
+    assert "commit later" in headline
+    assert "earlier" not in headline + tables
 
 
 def test_the_studys_changes_start_at_the_warped_direct_edit_and_weight_all_clips_equally():
