@@ -8,7 +8,7 @@ import pandas as pd
 
 from experiments.paper.jobs import SWEEPS
 from experiments.paper.tables import spread
-from experiments.table import Command, Job, Options, Row, Table, markdown
+from experiments.table import Command, Job, Options, Row, Table, cell, markdown
 from tempcons.api import compose
 from tempcons.base.settings.folders import CONF
 from tempcons.consistency.stage_names import FROZEN, MOVED, SOURCE, WARP
@@ -89,7 +89,7 @@ def clip_rows(clip: str, experiment: str, folder: Path) -> list[Row]:
 def of_one_commit(rows: pd.DataFrame) -> pd.DataFrame:
     """Return the raw rows of the commit that has the most clips, and of each clip's last pass at that commit.
 
-    So the tables stay until a new first pass is complete. Its rows come first in the file, so it wins a tie.
+    The first pass is the newer measurement. Its rows come first in the file, so its commit wins a tie.
     """
     commit = rows.groupby("commit", sort=False)["clip"].nunique().idxmax()
     rows = rows[rows.commit == commit]
@@ -104,8 +104,13 @@ def comparison_of(rows: pd.DataFrame, has_motion_step: bool) -> MethodComparison
 
 
 def mean_cell(comparison: MethodComparison, method: str, metric: str) -> str:
-    """Format a method's mean and standard deviation over the clips. Warping errors are changes in percent."""
+    """Format a method's mean and standard deviation over the clips. Warping errors are changes in percent.
+
+    The lips get their median. They are relative to the source's, so one nearly still mouth would decide their mean.
+    """
     values = comparison.methods[method].metrics[metric]
+    if metric == "lip_motion":
+        return cell(values.median())
     if metric in ERRORS and values.notna().any():
         return f"{spread(values, 0, 100, '+')} %" if values.any() else "0"
     return spread(values, 3 if metric == "lpips" else 2)

@@ -286,6 +286,12 @@ def test_the_studys_changes_start_at_the_warped_direct_edit_and_weight_all_clips
     assert "| **tempcons** | -30 ± 28 % | 0.50 ± 0.00 |" in study.study_tables(pd.concat([calm, flickering]))
 
 
+def test_one_nearly_still_mouth_does_not_decide_the_studys_figure_for_the_lips():
+    rows = rows_of_clip("a", True, {"source_alone": 1, "direct": 2, "phase2": 1}, {"warp_alone": 2, "moved": 1})
+    clips = [rows.assign(clip=name, lip_motion=lips) for name, lips in {"a": 0.6, "b": 0.8, "still": 9.0}.items()]
+    assert "| **tempcons** | -50 ± 0 % | 0.50 ± 0.00 | 0.80 |" in study.study_tables(pd.concat(clips))
+
+
 def test_each_seed_has_its_own_direct_edit_which_all_its_jobs_must_share():
     rows = pd.DataFrame({"job": "a", "edit": "e", "seed": [0, 0, 1, 1], "method": 2 * ["direct", "phase2"]})
     rows = rows.assign(e_warp=[4.0, 2.0, 8.0, 2.0])
