@@ -21,8 +21,9 @@ from tempcons.run.sweep.tables import methods_table
 NAME = "twenty_people"  # of the experiment with our inversion, and of the sweep
 OF_PAPER = "twenty_people_paper"  # the experiment with the paper's whole pipeline
 CONTROLS = "twenty_people_controls"  # the experiment without the paper's recipe and Deep Video Prior
+RIVALS = "-rivals"
 # The experiments of each pass, by the suffix of its jobs' names. The first experiment names the sweep.
-PASSES = {"": (CONTROLS,), "-rivals": (NAME, OF_PAPER)}
+PASSES = {"": (CONTROLS,), RIVALS: (NAME, OF_PAPER)}
 FOLDER = "people"  # of the clips' files in conf/clip
 COMMAND = f"make figures CLIPS=data/{FOLDER} TABLES={NAME}"
 AS_ON_A_CPU = "family.size=256", "budget=standard"  # a GPU's defaults would make it another study
@@ -86,14 +87,16 @@ def clip_rows(clip: str, experiment: str, folder: Path) -> list[Row]:
     return pd.concat([ours, papers])[["edit", *KEYS, "is_default", *METRICS, *RECONSTRUCTION]].to_dict("records")
 
 
-def of_one_commit(rows: pd.DataFrame) -> pd.DataFrame:
-    """Return the raw rows of the commit that has the most clips, and of each clip's last pass at that commit.
+def of_one_pass(rows: pd.DataFrame) -> pd.DataFrame:
+    """Return the raw rows of one pass at the commit that has the most clips: the second pass, once it has them all.
 
     The first pass is the newer measurement. Its rows come first in the file, so its commit wins a tie.
     """
     commit = rows.groupby("commit", sort=False)["clip"].nunique().idxmax()
     rows = rows[rows.commit == commit]
-    return rows[rows.job == rows.groupby("clip").job.transform("max")]
+    is_second = rows.job.str.endswith(RIVALS)
+    is_complete = set(rows["clip"][is_second]) == set(rows["clip"])
+    return rows[is_second == is_complete]
 
 
 def comparison_of(rows: pd.DataFrame, has_motion_step: bool) -> MethodComparison:
@@ -170,4 +173,4 @@ def headline(rows: pd.DataFrame) -> str:
     return markdown(f"median of {count} people", cells)
 
 
-TABLE = Table(NAME, study_jobs, study_tables, COMMAND, select=of_one_commit)
+TABLE = Table(NAME, study_jobs, study_tables, COMMAND, select=of_one_pass)

@@ -257,13 +257,11 @@ def save_pass(raw, job, commit, **errors):
     return format_headline(raw), format_table(raw, study.NAME)
 
 
-def test_a_clips_second_pass_replaces_its_first_and_a_rival_appears_once_all_clips_have_it(tmp_path):
-    for clip in "a", "b":
-        save_pass(tmp_path, clip, "new", phase2=2)
-    headline, tables = save_pass(tmp_path, "a-rivals", "new", phase2=4, dvp=1)
-    assert "| **tempcons** | 3.00 |" in headline
-    assert "| **tempcons** | -62 ± 18 % |" in tables
-    assert "Deep Video Prior" not in headline + tables
+def test_the_second_pass_replaces_the_first_once_it_has_all_clips(tmp_path):
+    save_pass(tmp_path, "a", "new", phase2=2)
+    first = save_pass(tmp_path, "b", "new", phase2=2)
+    assert "| **tempcons** | 2.00 |" in first[0]
+    assert save_pass(tmp_path, "a-rivals", "new", phase2=4, dvp=1) == first
     headline, _ = save_pass(tmp_path, "b-rivals", "new", phase2=4, dvp=1)
     assert "| Deep Video Prior | 1.00 |" in headline
     assert "| **tempcons** | 4.00 |" in headline
