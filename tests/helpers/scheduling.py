@@ -22,6 +22,7 @@ LONGEST_FIRST = (
     "tests/test_own_components.py",
     "tests/test_end_to_end.py",
     "tests/test_studies.py",
+    "tests/experiments/test_study.py",
     "tests/test_notebooks.py",
     "tests/test_ffhq.py",
     "tests/test_gpu_default.py",
