@@ -13,9 +13,11 @@ from tempcons.base.settings.recipes import plain_values
 from tempcons.run.arguments import compose
 from tempcons.run.record import code_digests
 
-LEAST = "debug=default clip.num_frames=3 phase1.steps=1 phase2.steps=1 ~logger"
-SWEEP = f"-m edit=nada_sketch phase=latent seed=0,1 sweep.name=seeds {LEAST}"
-EDITS = "nada_sketch nada_pixar nada_disney_princess nada_elf nada_zombie eyeglasses beard glasses_off"
+LEAST = "debug=default clip.num_frames=3 ~logger"
+SWEEP = f"-m edit=nada_sketch phase=latent seed=0,1 sweep.name=seeds phase1.steps=1 {LEAST}"
+STYLES = "nada_sketch", "nada_pixar", "nada_disney_princess", "nada_elf", "nada_zombie"
+EDITS = *STYLES, "eyeglasses", "beard", "glasses_off"
+TRAINED = "nada_sketch", "eyeglasses"  # the phases are slow, and all edits of a domain share their code
 PROGRAM = """
 import sys, tempcons
 from tempcons.__main__ import main
@@ -32,6 +34,11 @@ print("frames:", len(result.frames))
 """
 
 
+def whole_run(edit):
+    steps = int(edit in TRAINED)
+    return f"edit={edit} phase=full phase1.steps={steps} phase2.steps={steps} output.root=outputs/{edit} {LEAST}"
+
+
 @pytest.mark.slow
 def test_a_copy_without_the_studio_keeps_its_sweep_and_runs_the_papers_edits(tmp_path):
     for folder in "tempcons", "conf":
@@ -46,12 +53,12 @@ def test_a_copy_without_the_studio_keeps_its_sweep_and_runs_the_papers_edits(tmp
 
     run(PROGRAM, SWEEP)
     shutil.rmtree(tmp_path / "tempcons" / "studio")
-    runs = [f"edit={edit} phase=full output.root=outputs/{edit} {LEAST}" for edit in EDITS.split()]
+    runs = map(whole_run, EDITS)
     steady = "steady outputs/beard/latest/input.mp4 outputs/beard/latest/direct.mp4"
     printed = run(PROGRAM + CONSISTENT, SWEEP.replace("0,1", "0,1,2"), *runs, steady)
     assert printed.count("is already finished") == 2
     assert len(list(tmp_path.glob("outputs/sweeps/*/*/metrics.json"))) == 3
-    assert all((tmp_path / "outputs" / edit / "latest" / "full.mp4").is_file() for edit in EDITS.split())
+    assert all((tmp_path / "outputs" / edit / "latest" / "full.mp4").is_file() for edit in EDITS)
     assert list(tmp_path.glob("outputs/*/steady.mp4"))
     assert "frames: 3" in printed
 

@@ -13,6 +13,7 @@ from videos import demo_clip, encode, read_all
 pytestmark = pytest.mark.slow
 
 FPS = 24
+FRAMES_OF_A_RUN = 3  # it inverts and trains, which takes many seconds a frame
 
 
 @pytest.fixture(scope="module")
@@ -93,6 +94,8 @@ def test_two_hair_colours_are_saved_in_one_pass_as_the_preview_shows_them(browse
 
 
 def test_compare_in_detail_shows_the_saved_video(app, source, tmp_path):
+    frames = read_all(source)[:FRAMES_OF_A_RUN]
+    app.open_file(encode(tmp_path / "short.mp4", frames, FPS))
     app.toggle("smile", "hair:red")
     app.page.locator("#best:enabled").dispatch_event("click")
     video = read_all(app.result(tmp_path))
@@ -101,12 +104,12 @@ def test_compare_in_detail_shows_the_saved_video(app, source, tmp_path):
         app.page.click("#report")
     report = opened.value
     report.wait_for_load_state()
-    assert report.get_attribute("#scrubber", "max") == str(FPS - 1)
+    assert report.get_attribute("#scrubber", "max") == str(len(frames) - 1)
     data = report.get_attribute("video[aria-label=Result]", "src")
     (tmp_path / "shown.mp4").write_bytes(base64.b64decode(data.partition(",")[2]))
     shown = read_all(tmp_path / "shown.mp4")
     assert max(changed(*pair) for pair in zip(shown, video, strict=True)) < 50
-    assert dyed(shown, read_all(source), "red").sum((1, 2)).min() > 2000
+    assert dyed(shown, frames, "red").sum((1, 2)).min() > 2000
     report.get_by_role("link", name="report of the run").click()
     report.wait_for_url(re.compile(r"report\.html$"))
     assert "smile" in report.title()
