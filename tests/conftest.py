@@ -86,6 +86,16 @@ def fork_server(monkeypatch: pytest.MonkeyPatch) -> str:
     return "forkserver"
 
 
+@pytest.fixture(scope="module")
+def shared_renderings() -> Iterator[None]:
+    """For a file of runs with the real generator: render nothing twice."""
+    from shared_renderings import share_renderings
+
+    with pytest.MonkeyPatch.context() as patch:
+        share_renderings(patch)
+        yield
+
+
 @pytest.fixture
 def without_plots(monkeypatch: pytest.MonkeyPatch) -> None:
     """Leave the plots out of a sweep's page. They take seconds, and have tests of their own."""

@@ -34,6 +34,8 @@ COMMAND = re.compile(r"(?:train\.py|(?:^|(?<=`))tempcons) (.*?)(?=`|$|  +[a-z-]+
 PLACEHOLDERS = {"CLIP": "talk.mp4", "PATH": "talk.mp4", "EDIT": "beard", "STYLE": "nada_elf", " SETTINGS": ""}
 PLACEHOLDERS |= {"table1|table2": "table1", "NAME=VALUE ...": "seed=1", "START": "22"}
 EXPERIMENTS = sorted(path.stem for path in (CONF / "experiment").glob("*.yaml"))
+CLIP_OR_SEED = "clip=people/", "clip.path=", "seed="
+PEOPLE = sorted(path.stem for path in (CONF / "clip" / "people").glob("*.yaml"))
 
 
 def commands_in(page: Path) -> Iterator[str]:
@@ -106,7 +108,7 @@ def jobs_of(command: str) -> Iterator[tuple[str, ...]]:
         grid = compose_overrides([*expand_jobs(task, search_path)[0], *fixed], with_hydra=True).hydra.sweeper.params
     seen: set[str] = set()
     for overrides in expand_jobs(sweep_arguments(grid, task), search_path):
-        values = {override for override in overrides if not override.startswith(("clip.path=", "seed="))}
+        values = {override for override in overrides if not override.startswith(CLIP_OR_SEED)}
         if not seen or values - seen:
             seen |= values
             yield (*overrides, *fixed)
@@ -131,3 +133,9 @@ def test_a_printed_command_is_accepted(check, command):
 def test_an_experiment_is_accepted_with_both_families(check, experiment, family):
     for overrides in jobs_of(f"-m experiment={experiment} family={family}"):
         check(overrides)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("person", PEOPLE)
+def test_each_clip_of_the_study_is_accepted_with_its_edit(check, person):
+    check(next(jobs_of(f"-m experiment=twenty_people clip=people/{person}")))

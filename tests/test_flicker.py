@@ -17,7 +17,7 @@ from videos import demo_clip, read_all
 
 import tempcons
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("shared_renderings")]
 
 CLIP = "clip.start=21", "clip.num_frames=6"  # the smile widens
 INVERSION = "inversion=encoder", "inversion._target_=jittered_encoder.JitteredEncoder"
@@ -68,9 +68,7 @@ def run(tmp_path_factory) -> Iterator[Callable[..., Scores]]:
         direct, final = (score(read_all(result.folder / f"{name}.mp4")) for name in ("direct", last))
         return Scores(*np.divide(final, direct).tolist())
 
-    with pytest.MonkeyPatch.context() as patch:  # parts of the report, which the scores don't read
-        patch.setattr("tempcons.consistency.monitoring.mask_images.SAVED_PAIRS", 1)
-        patch.setattr("tempcons.run.metrics.drift.SAMPLES", 1)
+    with pytest.MonkeyPatch.context() as patch:  # a part of the report, which the scores don't read
         patch.setattr("tempcons.run.stages.evaluation.cached_kept_motion", lambda *_: {})
         yield relative_scores
 

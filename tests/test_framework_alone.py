@@ -13,30 +13,35 @@ from tempcons.base.settings.recipes import plain_values
 from tempcons.run.arguments import compose
 from tempcons.run.record import code_digests
 
-LEAST = "debug=default clip.num_frames=3 ~logger"
-SWEEP = f"-m edit=nada_sketch phase=latent seed=0,1 sweep.name=seeds phase1.steps=1 {LEAST}"
+LEAST = "debug=default clip.num_frames=2 metrics.every_epochs=0 ~logger"
 STYLES = "nada_sketch", "nada_pixar", "nada_disney_princess", "nada_elf", "nada_zombie"
 EDITS = *STYLES, "eyeglasses", "beard", "glasses_off"
-TRAINED = "nada_sketch", "eyeglasses"  # the phases are slow, and all edits of a domain share their code
-PROGRAM = """
-import sys, tempcons
+START = """
+import pathlib, sys, tempcons
 from tempcons.__main__ import main
 
-assert tempcons.__file__.startswith(sys.argv[1])
-for command in sys.argv[2:]:
-    sys.argv[1:] = command.split()
+assert pathlib.Path(tempcons.__file__).is_relative_to(pathlib.Path.cwd())
+
+def command(line):
+    sys.argv[1:] = line.split()
     main()
 """
-CONSISTENT = """
-result = tempcons.load("outputs/nada_sketch/latest")
-result = tempcons.make_consistent(result.generator, result.codes, "phase1.steps=1", "phase2.steps=1")
-print("frames:", len(result.frames))
+# The sweep has the real networks. The phases are slow with those, and import the same code with small random ones.
+WHOLE_RUNS = f"""
+from tiny_assets import random_weights
+
+with random_weights(pathlib.Path("weights").absolute()):
+    for edit in {EDITS}:
+        command(f"edit={{edit}} phase=full phase1.steps=1 phase2.steps=1 output.root=outputs/{{edit}} {LEAST}")
+    result = tempcons.load("outputs/nada_sketch/latest")
+    result = tempcons.make_consistent(result.generator, result.codes, "phase1.steps=1", "phase2.steps=1")
+    print("frames:", len(result.frames))
+command("steady outputs/beard/latest/input.mp4 outputs/beard/latest/direct.mp4")
 """
 
 
-def whole_run(edit):
-    steps = int(edit in TRAINED)
-    return f"edit={edit} phase=full phase1.steps={steps} phase2.steps={steps} output.root=outputs/{edit} {LEAST}"
+def sweep_over(edits):
+    return f'command("-m edit={",".join(edits)} phase=direct sweep.name=edits {LEAST}")'
 
 
 @pytest.mark.slow
@@ -44,23 +49,22 @@ def test_a_copy_without_the_studio_keeps_its_sweep_and_runs_the_papers_edits(tmp
     for folder in "tempcons", "conf":
         shutil.copytree(ROOT / folder, tmp_path / folder, ignore=shutil.ignore_patterns("__pycache__"))
 
-    def run(program, *commands):
-        environment = os.environ | {"PYTHONPATH": os.pathsep.join([str(tmp_path), os.environ["PYTHONPATH"]])}
-        arguments = [sys.executable, "-c", program, str(tmp_path), *commands]
+    def run(*parts):
+        paths = map(str, [tmp_path, ROOT, ROOT / "tests" / "helpers", os.environ["PYTHONPATH"]])
+        environment = os.environ | {"PYTHONPATH": os.pathsep.join(paths)}
+        arguments = [sys.executable, "-c", "\n".join([START, *parts])]
         ended = subprocess.run(arguments, cwd=tmp_path, env=environment, capture_output=True, encoding="utf-8")
         assert ended.returncode == 0, ended.stderr
         return ended.stdout + ended.stderr
 
-    run(PROGRAM, SWEEP)
+    run(sweep_over(["nada_sketch", "beard"]))
     shutil.rmtree(tmp_path / "tempcons" / "studio")
-    runs = map(whole_run, EDITS)
-    steady = "steady outputs/beard/latest/input.mp4 outputs/beard/latest/direct.mp4"
-    printed = run(PROGRAM + CONSISTENT, SWEEP.replace("0,1", "0,1,2"), *runs, steady)
+    printed = run(sweep_over(EDITS), WHOLE_RUNS)
     assert printed.count("is already finished") == 2
-    assert len(list(tmp_path.glob("outputs/sweeps/*/*/metrics.json"))) == 3
+    assert len(list(tmp_path.glob("outputs/sweeps/*/*/metrics.json"))) == len(EDITS)
     assert all((tmp_path / "outputs" / edit / "latest" / "full.mp4").is_file() for edit in EDITS)
     assert list(tmp_path.glob("outputs/*/steady.mp4"))
-    assert "frames: 3" in printed
+    assert "frames: 2" in printed
 
 
 @pytest.mark.parametrize(

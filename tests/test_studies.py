@@ -1,4 +1,4 @@
-"""With the real networks: the manual's study of three clips, the reconstruction, and reusing a finished run."""
+"""The manual's study of three clips; and with the real networks, the reconstruction and reusing a finished run."""
 
 import json
 import re
@@ -14,6 +14,7 @@ import torch
 from command_line import ROOT, train
 from PIL import Image
 from scipy import stats
+from tiny_assets import random_weights
 from torchmetrics.functional.image import peak_signal_noise_ratio
 
 import tempcons
@@ -24,7 +25,7 @@ from tempcons.networks.weights.load import load_mapper
 from tempcons.networks.weights.registry import require_file
 from tempcons.studio.app.time_left import run_stages
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_plots")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_plots", "shared_renderings")]
 
 SHARED = ROOT.parent / "shared"
 QUIET = "metrics.every_epochs=0 logger.wandb=disabled"
@@ -59,14 +60,18 @@ def metrics_in(run):
 
 
 @needs_shared
-def test_the_manuals_study_agrees_with_scipy(command):
+def test_the_manuals_study_agrees_with_scipy(command, tmp_path, monkeypatch):
+    """The statistics don't depend on the networks, so these are small and random."""
+    for limit in "POOR_LPIPS", "POOR_FACE_LPIPS":  # a random LPIPS has another scale
+        monkeypatch.setattr(f"tempcons.run.metrics.reconstruction.{limit}", 0)
     Path("clips").mkdir()
     for name in ("ravdess_sad", "ravdess_surprised", "slow_blink"):
         shutil.copy(SHARED / "data" / "whole" / f"{name}.mp4", "clips")
     manual = (ROOT / "docs" / "sweeps.md").read_text(encoding="utf-8")
     sweep, table = re.findall(r"^(?:python train\.py|tempcons) (.*study.*)$", manual, re.MULTILINE)
     short = "clip.num_frames=2 inversion=encoder phase1.steps=1 phase2.steps=2 min_sharpness=0"
-    printed = command(f"{sweep} {short} {QUIET}")
+    with random_weights(tmp_path / "weights"):
+        printed = command(f"{sweep} {short} {QUIET}")
     latex = command(table)
 
     errors = {}
@@ -79,7 +84,8 @@ def test_the_manuals_study_agrees_with_scipy(command):
     cells = re.findall(r"(\((\S+) ± (\S+)\)e-4( \*)?)", latex)
     for (cell, mean, deviation, _), values in zip(cells, (first, second, second - first), strict=True):
         assert cell in printed
-        assert [float(mean), float(deviation)] == pytest.approx([stats.tmean(values), stats.tstd(values)], abs=0.0051)
+        rounding = 0.51 * 10 ** -len(mean.partition(".")[2])
+        assert [float(mean), float(deviation)] == pytest.approx([stats.tmean(values), stats.tstd(values)], abs=rounding)
     assert bool(cells[-1][-1]) == (stats.ttest_rel(first, second).pvalue < 0.05)
     assert "Differences from lambda_r=20, clip by clip" in printed
     assert "The reconstruction is poor in" in latex

@@ -1,10 +1,11 @@
-"""Both passes of the study, with the real networks on three frames of the demo clip."""
+"""Both passes of the study, with small random networks on three frames of the demo clip."""
 
 import shutil
 
 import pandas as pd
 import pytest
 from command_line import train
+from tiny_assets import random_weights
 
 from experiments.paper import study
 from experiments.table import Options
@@ -29,9 +30,10 @@ def measure(name, folder, capsys):
 
 def test_the_second_pass_adds_the_rivals_and_takes_our_trainings_from_the_first(tmp_path, capsys):
     shutil.copy(require_file("demo-clip"), tmp_path / f"{CLIP}.mp4")
-    first = measure(CLIP, tmp_path, capsys)
-    trained = set(tmp_path.glob("cache/phase2/*/"))
-    second = measure(CLIP + study.RIVALS, tmp_path, capsys)
+    with random_weights(tmp_path / "weights"):
+        first = measure(CLIP, tmp_path, capsys)
+        trained = set(tmp_path.glob("cache/phase2/*/"))
+        second = measure(CLIP + study.RIVALS, tmp_path, capsys)
 
     assert len(trained) == 1
     assert len(set(tmp_path.glob("cache/phase2/*/")) - trained) == 2, "the paper's recipe and its pipeline"

@@ -29,7 +29,7 @@ from tempcons.run.baselines.controls import half_way
 from tempcons.run.metrics.reconstruction import psnr
 from tempcons.video.clip import read_clip
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("shared_renderings")]
 
 CPU = torch.device("cpu")
 SETTINGS = "trainer=cpu", "trainer.precision=32-true", "clip.start=10", "clip.num_frames=3"

@@ -17,7 +17,7 @@ from tempcons.run.person import invert_person
 from tempcons.run.stages.reconstruction import with_reconstruction
 from tempcons.video.clip import read_clip
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("shared_renderings")]
 
 SETTINGS = "trainer=cpu", "clip.start=10", "clip.num_frames=9", "edit=nada_zombie", "inversion.codes=null"
 FAILED = 1  # the index of the frame; eight evenly spaced ones would include it, but their mean wouldn't show it

@@ -13,7 +13,7 @@ from videos import demo_clip, encode, read_all
 pytestmark = pytest.mark.slow
 
 FPS = 24
-FRAMES_OF_A_RUN = 3  # it inverts and trains, which takes many seconds a frame
+FRAMES_OF_A_RUN = 2  # it inverts and trains, which takes many seconds a frame
 
 
 @pytest.fixture(scope="module")

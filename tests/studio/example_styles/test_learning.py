@@ -33,7 +33,7 @@ from tempcons.studio.example_styles.filter_fit import fit_frame_filter
 from tempcons.studio.example_styles.transfer import restyle_mesh, transfer_style
 from tempcons.video.buffer import RgbBuffer
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("shared_renderings")]
 
 CHEEKS = [50, 280]
 
