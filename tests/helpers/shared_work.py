@@ -11,8 +11,10 @@ from pathlib import Path
 import pytest
 from remembered import contents, remembered
 from shared_settings import share_composition, share_recipes
+from tiny import ROOT
 
 from tempcons.base.arrays import dis_flow
+from tempcons.base.cache import code_hash
 from tempcons.base.cache.keys import hash_file, hash_file_once
 from tempcons.faces.masks.person import segment_person
 from tempcons.networks import family
@@ -31,8 +33,12 @@ SETTLED_S = 1  # a younger file could be written again without a change of its m
 def share_work(patch: pytest.MonkeyPatch) -> None:
     """Switch on the caches that suit every test."""
     if os.environ.get("TEMPCONS_TEST_CACHES") != "0":
-        for share in share_composition, share_recipes, share_hashes, share_image_analysis, share_generator:
-            share(patch)
+        share_composition(patch)
+        share_recipes(patch)
+        share_hashes(patch)
+        share_code_hashes(patch)
+        share_image_analysis(patch)
+        share_generator(patch)
 
 
 def share_hashes(patch: pytest.MonkeyPatch) -> None:
@@ -44,6 +50,15 @@ def share_hashes(patch: pytest.MonkeyPatch) -> None:
 
     for module in "networks.weights.assets", "networks.weights.registry":
         patch.setattr(f"tempcons.{module}.hash_file", hash_once)
+
+
+def share_code_hashes(patch: pytest.MonkeyPatch) -> None:
+    """Hash each module of the checkout once. The tests that change the package's code have a copy of it."""
+
+    def key_of(module: str) -> str | None:
+        return module if code_hash.ROOT == ROOT else None
+
+    patch.setattr(code_hash, "hash_code", remembered(code_hash.hash_code, key_of))
 
 
 def share_image_analysis(patch: pytest.MonkeyPatch) -> None:
